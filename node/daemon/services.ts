@@ -1,80 +1,63 @@
-/** What the admin RPC calls, made of the parts of a daemon that has started. */
-
-import type { Registry } from "prom-client";
-import type { SigningKey } from "../../crypto/primitives/identity.ts";
 import { Evaluations } from "../analysis/evaluation/evaluations.ts";
-import { Forecasts, type ForecastThread } from "../analysis/evaluation/forecasts.ts";
+import { Forecasts } from "../analysis/evaluation/forecasts.ts";
 import { Queries } from "../analysis/queries/queries.ts";
 import { TrainAccounts } from "../analysis/trainAccounts.ts";
-import type { NodeStatus, PeerView } from "../api/operations/node.ts";
+import type { PeerView } from "../api/operations/node.ts";
 import type { Services } from "../api/services.ts";
-import type { AuditProofs } from "../audit/proofs/auditProofs.ts";
-import type { Budgets } from "../budget/budgets.ts";
 import { Registers } from "../compliance/registers/registers.ts";
 import { Reports } from "../compliance/reporting/reports.ts";
-import type { NodeConfig } from "../config/schema.ts";
-import type { Datasets } from "../data/datasets.ts";
 import type { Federation } from "../federation/federation.ts";
 import { NamedBudgets } from "../federation/namedBudgets.ts";
 import { Inbox } from "../inbox/inbox.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
-import type { WorkerResult, WorkerTask } from "../jobs/tasks/trainingTasks.ts";
-import type { Models } from "../models/models.ts";
 import { examineNode } from "../monitoring/doctor.ts";
 import { Resources } from "../monitoring/resources.ts";
 import { declareState } from "../monitoring/scrape.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
-import type { Store } from "../store/index.ts";
-import type { Keys } from "../threshold/keys.ts";
-import type { WorkerPool } from "../workers/workerPool.ts";
+import type { NodeContext } from "./context.ts";
+import type { LocalParts } from "./data.ts";
+import type { Membership } from "./federation.ts";
+import { statusOf } from "./status.ts";
 
-export interface StartedParts
-	extends Pick<Services, "alerts" | "openings" | "privacy" | "controls" | "trainers" | "tuning" | "mlflow"> {
-	readonly directory: string;
-	readonly config: NodeConfig;
-	readonly self: SigningKey;
-	/** Gets the metrics that are read off the same parts. */
-	readonly registry: Registry;
-	readonly tokens: TokenStore;
-	readonly store: Store;
-	readonly pool: WorkerPool<WorkerTask, WorkerResult>;
-	readonly datasets: Datasets;
-	readonly budgets: Budgets;
-	readonly federation: Federation;
-	readonly auditProofs: AuditProofs;
-	readonly keys: Keys;
+export interface RunningParts extends LocalParts {
+	readonly membership: Membership;
 	readonly jobs: AllJobs;
-	readonly models: Models;
-	readonly forecastThread: ForecastThread;
-	readonly status: () => Promise<NodeStatus>;
-	readonly stop: (reason: string) => void;
 }
 
-export function servicesOf(parts: StartedParts): Services {
-	const { store, datasets, budgets, federation, jobs, models, tokens } = parts;
-	const { auditProofs, keys, openings, privacy, controls, trainers, tuning } = parts;
-	const resources = new Resources({ ...parts, threads: parts.config.training.threads });
-	const forecasts = new Forecasts({ store, datasets, jobs, thread: parts.forecastThread });
-	const registers = new Registers({ store, datasets, jobs, policy: parts.config.policy });
-	declareState(parts.registry, {
-		...parts,
+export function servicesOf(
+	node: NodeContext,
+	parts: RunningParts,
+	{ tokens, ...onDemand }: { tokens: TokenStore } & Pick<Services, "alerts" | "controls" | "mlflow">,
+): Services {
+	const { directory, config, self } = node;
+	const { store, pool, auditProofs, trainers, jobs } = parts;
+	const { datasets, budgets, models, privacy, tuning, forecastThread } = parts.data;
+	const { federation, keys, keyUses: openings } = parts.membership;
+	const status = async () => statusOf(node, federation, jobs);
+	const resources = new Resources({ directory, pool, budgets, federation, threads: config.training.threads });
+	const forecasts = new Forecasts({ store, datasets, jobs, thread: forecastThread });
+	const registers = new Registers({ store, datasets, jobs, policy: config.policy });
+	declareState(node.registry, {
+		store,
+		budgets,
+		auditProofs,
+		status,
 		resources: () => resources.read(),
 		peers: () => peersOf(federation),
 	});
 	return {
 		node: {
-			status: parts.status,
+			status,
 			// After the answer has gone out: the RPC is the first to stop.
 			stop: async ({ caller }) => {
-				setTimeout(() => parts.stop(`asked to with token ${caller.tokenName}`), 50);
-				return { drainSeconds: parts.config.jobs.drainSeconds };
+				setTimeout(() => node.stop(`asked to with token ${caller.tokenName}`), 50);
+				return { drainSeconds: config.jobs.drainSeconds };
 			},
-			doctor: () => examined(parts),
+			doctor: () => examined(node, parts),
 			resources: () => resources.read(),
 		},
 		federation,
 		auditLog: store.audit,
-		mlflow: parts.mlflow,
 		auditProofs,
 		keys,
 		openings,
@@ -89,20 +72,19 @@ export function servicesOf(parts: StartedParts): Services {
 			members: () => federation.chain?.head.members ?? [],
 		}),
 		forecasts,
-		inbox: new Inbox({ self: parts.self.peer, jobs, federation, openings, datasets, registers, forecasts }),
-		queries: new Queries({ store, pool: () => parts.pool, datasets, budgets, policy: parts.config.policy }),
-		train: new TrainAccounts(parts),
+		inbox: new Inbox({ self: self.peer, jobs, federation, openings, datasets, registers, forecasts }),
+		queries: new Queries({ store, pool: () => pool, datasets, budgets, policy: config.policy }),
+		train: new TrainAccounts({ self, config, store, pool, datasets, budgets }),
 		budgets: new NamedBudgets(
-			{ budgets, store, key: parts.self, jobs },
+			{ budgets, store, key: self, jobs },
 			{
 				organizations: () => federation.organizations(),
 				tokens: () => tokens.list().map(({ name }) => name),
 			},
 		),
 		privacy,
-		controls,
+		...onDemand,
 		registers,
-		alerts: parts.alerts,
 		reports: new Reports(store),
 		trainers,
 		tuning,
@@ -110,8 +92,10 @@ export function servicesOf(parts: StartedParts): Services {
 	};
 }
 
-async function examined(parts: StartedParts) {
-	const { directory, config, federation, budgets, store, datasets, auditProofs, keys } = parts;
+async function examined({ directory, config }: NodeContext, parts: RunningParts) {
+	const { store, auditProofs } = parts;
+	const { budgets, datasets } = parts.data;
+	const { federation, keys } = parts.membership;
 	const { ledger } = budgets;
 	return examineNode({
 		directory,

@@ -8,12 +8,13 @@ import type { AddressInfo } from "node:net";
 import type { Registry } from "prom-client";
 import { AlthingError } from "../../crypto/error.ts";
 import { isLoopback } from "../config/schema.ts";
-import type { Component } from "./lifecycle.ts";
+import type { Part } from "./lifecycle.ts";
 
 /** The result of each readiness check: true, or the reason it failed. */
 export type Readiness = Readonly<Record<string, true | string>>;
 
-export interface HealthServer extends Component {
+export interface HealthServer extends Part {
+	start(): Promise<void>;
 	/** The listening port, or 0 before `start`. */
 	readonly port: number;
 }
@@ -42,7 +43,6 @@ export function createHealthServer(options: {
 	server.headersTimeout = 5_000;
 	server.maxConnections = 32;
 	return {
-		name: "health",
 		get port() {
 			return (server.address() as AddressInfo | null)?.port ?? 0;
 		},

@@ -3,21 +3,31 @@
  *
  *     const lifecycle = createLifecycle({ log });
  *     lifecycle.handleSignals();
- *     await lifecycle.start([store, network, jobs, rpc]);
+ *     await lifecycle.start(async (start) => {
+ *         const store = await start("store", () => openStore());
+ *         await start("rpc", () => serve(store));
+ *     });
  *     process.exit(await lifecycle.stopped);
  */
 import { AlthingError } from "../../crypto/error.ts";
 import type { Logger } from "../logging/logger.ts";
 import { EXIT, type ExitCode, exitCodeOf } from "./exitCodes.ts";
 
-/** A part of the daemon. `stop` finishes what is under way; it is called only after `start` resolved. */
-export interface Component {
-	readonly name: string;
-	start(): Promise<void>;
-	/** Before an orderly stop, while all parts still run: ends work that needs them. Keeps a deadline of its own. */
+/** A running part of the daemon. */
+export interface Part {
+	/** Finishes work that needs other parts. Runs before a graceful shutdown, and must enforce its own deadline. */
 	drain?(): Promise<void>;
 	stop(): Promise<void>;
 }
+
+/**
+ * Starts one part and registers it for shutdown. If `open` fails, the earlier parts are stopped and its error is thrown.
+ * @throws AlthingError `lifecycle.stopping` once a shutdown has begun
+ */
+export type StartPart = <Started extends Part>(
+	name: string,
+	open: () => Started | Promise<Started>,
+) => Promise<Started>;
 
 export interface Lifecycle {
 	/** True from the end of start-up until a shutdown begins. */
@@ -25,10 +35,10 @@ export interface Lifecycle {
 	/** Resolves with the exit code once every part has stopped or the deadline has passed. */
 	readonly stopped: Promise<ExitCode>;
 	/**
-	 * Starts the components in order. When one fails, those before it are stopped again and
-	 * its error is thrown. Throws `lifecycle.stopping` when asked to stop meanwhile.
+	 * Runs `startUp`, which must start the parts one at a time, and returns its result.
+	 * @throws AlthingError `lifecycle.stopping` if a shutdown begins in the meantime
 	 */
-	start(components: readonly Component[]): Promise<void>;
+	start<Result>(startUp: (start: StartPart) => Promise<Result>): Promise<Result>;
 	/**
 	 * Drains, then stops the parts in reverse order. Parts that miss the deadline are abandoned. Idempotent.
 	 */
@@ -64,8 +74,8 @@ class OrderedLifecycle implements Lifecycle {
 	readonly #log: Logger;
 	readonly #stopDeadlineMs: number;
 	readonly #explain: (error: unknown) => unknown;
-	readonly #started: Component[] = [];
-	#starting: Promise<void> = Promise.resolve();
+	readonly #started: { name: string; part: Part }[] = [];
+	#starting: Promise<unknown> = Promise.resolve();
 	#stopping: Promise<ExitCode> | undefined;
 	#ready = false;
 	readonly #failed = Promise.withResolvers<ExitCode>();
@@ -83,25 +93,32 @@ class OrderedLifecycle implements Lifecycle {
 		return this.#ready;
 	}
 
-	async start(components: readonly Component[]): Promise<void> {
-		for (const component of components) {
-			if (this.#stopping) throw this.#interrupted();
-			const begun = component.start();
-			// A stop that comes now waits until the component has settled, then stops it too.
-			this.#starting = begun.catch(() => undefined);
-			try {
-				await begun;
-			} catch (cause) {
-				const error = this.#explain(cause);
-				this.#log.error({ ...reported(error), component: component.name }, "could not start");
-				await this.#stopOnce(`${component.name} could not start`, exitCodeOf(error));
-				throw error;
-			}
-			this.#started.push(component);
-			this.#log.debug({ component: component.name }, "started");
-		}
+	async start<Result>(startUp: (start: StartPart) => Promise<Result>): Promise<Result> {
+		const result = await startUp((name, open) => this.#startPart(name, open));
 		if (this.#stopping) throw this.#interrupted();
 		this.#ready = true;
+		return result;
+	}
+
+	async #startPart<Started extends Part>(
+		name: string,
+		open: () => Started | Promise<Started>,
+	): Promise<Started> {
+		if (this.#stopping) throw this.#interrupted();
+		const opening = (async () => open())();
+		// A shutdown that begins now waits for this part, and then stops it too.
+		this.#starting = opening.catch(() => undefined);
+		try {
+			const part = await opening;
+			this.#started.push({ name, part });
+			this.#log.debug({ component: name }, "started");
+			return part;
+		} catch (cause) {
+			const error = this.#explain(cause);
+			this.#log.error({ ...reported(error), component: name }, "could not start");
+			await this.#stopOnce(`${name} could not start`, exitCodeOf(error));
+			throw error;
+		}
 	}
 
 	stop(reason: string): Promise<ExitCode> {
@@ -161,7 +178,7 @@ class OrderedLifecycle implements Lifecycle {
 
 	async #drain(): Promise<ExitCode> {
 		try {
-			await Promise.all(this.#started.map((component) => component.drain?.()));
+			await Promise.all(this.#started.map(({ part }) => part.drain?.()));
 			return EXIT.stopped;
 		} catch (error) {
 			this.#log.error({ err: error }, "could not drain");
@@ -176,7 +193,7 @@ class OrderedLifecycle implements Lifecycle {
 		let outcome: "drained" | "failed" = "drained";
 		for (let component = this.#started.at(-1); component; component = this.#started.at(-1)) {
 			try {
-				await component.stop();
+				await component.part.stop();
 				this.#log.debug({ component: component.name }, "stopped");
 			} catch (error) {
 				outcome = "failed";

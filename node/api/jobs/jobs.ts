@@ -5,6 +5,7 @@ import { statedDisclosureSchema } from "../../../src/audit/statedDisclosureSchem
 import { count, jsonObject, peerId, time, upgradeNeeded } from "../common.ts";
 import { checkedForecast, forecast, forecastKeys } from "./forecast.ts";
 import { heldOutMetrics } from "./metrics.ts";
+import { presentation } from "./presentation.ts";
 
 export const jobState = z.enum([
 	"proposed",

@@ -6,8 +6,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { prepareDataDirectory } from "../../../node/lifecycle/dataDirectory.ts";
 import { exitCodeOf } from "../../../node/lifecycle/exitCodes.ts";
 import { acquireInstanceLock } from "../../../node/lifecycle/instanceLock.ts";
-import { type Component, createLifecycle } from "../../../node/lifecycle/lifecycle.ts";
+import { createLifecycle } from "../../../node/lifecycle/lifecycle.ts";
 import { createLogger } from "../../../node/logging/logger.ts";
+import { type Component, inOrder } from "./components.ts";
 
 const [path = "", behaviour = "plain", deadline = ""] = process.argv.slice(2);
 const say = (line: string) => process.stdout.write(`${line}\n`);
@@ -34,11 +35,9 @@ try {
 	lifecycle.handleSignals();
 	const heartbeat = setInterval(() => undefined, 1000);
 	const slow = behaviour === "hangs" ? () => new Promise(() => undefined) : () => delay(200);
-	await lifecycle.start([
-		component("lock", () => lock.release()),
-		component("store"),
-		component("network", slow),
-	]);
+	await lifecycle.start(
+		inOrder([component("lock", () => lock.release()), component("store"), component("network", slow)]),
+	);
 	say("ready");
 	if (behaviour === "throws") setImmediate(() => Promise.reject(new Error("a defect")));
 	const code = await lifecycle.stopped;

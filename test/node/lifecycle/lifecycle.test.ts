@@ -9,8 +9,9 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { prepareDataDirectory } from "../../../node/lifecycle/dataDirectory.ts";
 import { EXIT, exitCodeOf } from "../../../node/lifecycle/exitCodes.ts";
 import { acquireInstanceLock } from "../../../node/lifecycle/instanceLock.ts";
-import { type Component, createLifecycle, STOP_DEADLINE_MS } from "../../../node/lifecycle/lifecycle.ts";
+import { createLifecycle, STOP_DEADLINE_MS } from "../../../node/lifecycle/lifecycle.ts";
 import { createLogger } from "../../../node/logging/logger.ts";
+import { type Component, inOrder } from "./components.ts";
 
 let directory: string;
 const log = createLogger({ level: "silent" });
@@ -165,10 +166,25 @@ describe("start and stop in order", () => {
 				throw new AlthingError("network.port_taken", "taken");
 			},
 		});
-		await expect(lifecycle.start([part("a"), part("b"), failing, part("d")])).rejects.toThrow("taken");
+		await expect(lifecycle.start(inOrder([part("a"), part("b"), failing, part("d")]))).rejects.toThrow(
+			"taken",
+		);
 		expect(events).toEqual(["start a", "start b", "stop b", "stop a"]);
 		expect(await lifecycle.stopped).toBe(EXIT.configuration);
 		expect(lifecycle.ready).toBe(false);
+	});
+
+	test("a part is built from those before it, and one that throws synchronously stops them", async () => {
+		const lifecycle = createLifecycle({ log });
+		const starting = lifecycle.start(async (start) => {
+			const first = await start("a", () => part("a"));
+			await start("b", () => {
+				throw new AlthingError("rpc.tls_required", `after ${first.name}`);
+			});
+		});
+		await expect(starting).rejects.toThrow("after a");
+		expect(events).toEqual(["stop a"]);
+		expect(await lifecycle.stopped).toBe(EXIT.configuration);
 	});
 
 	test("a part that fails to stop does not keep the others from stopping", async () => {
@@ -178,7 +194,7 @@ describe("start and stop in order", () => {
 				throw new Error("no");
 			},
 		});
-		await lifecycle.start([part("a"), failing]);
+		await lifecycle.start(inOrder([part("a"), failing]));
 		expect(lifecycle.ready).toBe(true);
 		expect(await lifecycle.stop("test")).toBe(EXIT.forced);
 		expect(events).toEqual(["start a", "start b", "stop a"]);
@@ -187,7 +203,7 @@ describe("start and stop in order", () => {
 	test("a stop during the start waits for the part that is starting and stops it", async () => {
 		const lifecycle = createLifecycle({ log });
 		const { promise, resolve } = Promise.withResolvers<void>();
-		const starting = lifecycle.start([part("a"), part("b", { start: () => promise }), part("c")]);
+		const starting = lifecycle.start(inOrder([part("a"), part("b", { start: () => promise }), part("c")]));
 		const outcome = expect(starting).rejects.toMatchObject({ code: "lifecycle.stopping" });
 		await new Promise(setImmediate);
 		const stopped = lifecycle.stop("test");
@@ -199,7 +215,7 @@ describe("start and stop in order", () => {
 
 	test("a failure nothing recovers from ends with its exit code, once", async () => {
 		const lifecycle = createLifecycle({ log });
-		await lifecycle.start([part("a")]);
+		await lifecycle.start(inOrder([part("a")]));
 		expect(await lifecycle.fail(new AlthingError("store.journal_failed", "disk full"))).toBe(EXIT.storage);
 		expect(await lifecycle.stop("again")).toBe(EXIT.storage);
 		expect(events).toEqual(["start a", "stop a"]);
@@ -243,15 +259,17 @@ describe("draining", () => {
 	async function started(drain: () => Promise<void>) {
 		const steps: string[] = [];
 		const lifecycle = createLifecycle({ log });
-		await lifecycle.start([
-			{
-				name: "jobs",
-				start: async () => {},
-				drain: () => drain().then(() => void steps.push("drained")),
-				stop: async () => {},
-			},
-			{ name: "rpc", start: async () => {}, stop: async () => void steps.push("stopped") },
-		]);
+		await lifecycle.start(
+			inOrder([
+				{
+					name: "jobs",
+					start: async () => {},
+					drain: () => drain().then(() => void steps.push("drained")),
+					stop: async () => {},
+				},
+				{ name: "rpc", start: async () => {}, stop: async () => void steps.push("stopped") },
+			]),
+		);
 		return { lifecycle, steps };
 	}
 	const corrupt = new AlthingError("store.corrupt", "damaged");

@@ -312,8 +312,13 @@ describe("the method registry", () => {
 });
 
 it("serves the types that integrations expect", () => {
-	type Served = { [Name in keyof LocalMethods]: ResultOf<Name> };
-	type Sent = { [Name in keyof LocalMethods]: LocalMethods[Name]["params"] };
-	expectTypeOf<Served>().toExtend<{ [Name in keyof LocalMethods]: LocalMethods[Name]["result"] }>();
-	expectTypeOf<Sent>().toExtend<{ [Name in keyof LocalMethods]: ParamsOf<Name> }>();
+	type Mismatched = {
+		[Name in keyof LocalMethods]: [ResultOf<Name>, LocalMethods[Name]["params"]] extends [
+			LocalMethods[Name]["result"],
+			ParamsOf<Name>,
+		]
+			? never
+			: Name;
+	}[keyof LocalMethods];
+	expectTypeOf<Mismatched>().toBeNever();
 });

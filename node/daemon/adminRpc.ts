@@ -1,0 +1,74 @@
+/** Starts the admin RPC, with the two parts that depend on it: compliance controls and integrations. */
+
+import { join, resolve } from "node:path";
+import { SOCKET_NAME } from "../api/paths.ts";
+import { BudgetOffice } from "../budget/budgetService.ts";
+import { type Controls, startControls } from "../compliance/controls/controls.ts";
+import type { NodeConfig } from "../config/schema.ts";
+import { type Integrations, startIntegrations } from "../integrations/integrations.ts";
+import type { StartPart } from "../lifecycle/lifecycle.ts";
+import { localRpc, type ServedRpc } from "../rpc/localRpc.ts";
+import { createRpcServer } from "../rpc/server.ts";
+import { openTokenStore, type TokenStore } from "../rpc/tokens.ts";
+import { VERSION } from "../version.ts";
+import type { NodeContext } from "./context.ts";
+import { type RunningParts, servicesOf } from "./services.ts";
+
+export function socketPathOf(directory: string, { rpc }: NodeConfig): string {
+	return rpc.socket === undefined ? join(directory, SOCKET_NAME) : resolve(directory, rpc.socket);
+}
+
+export async function startAdminRpc(node: NodeContext, parts: RunningParts, start: StartPart): Promise<void> {
+	const { directory, config, log, clock, events } = node;
+	const { audit } = parts.store;
+	const { server, rpc } = await start("rpc services", async () => {
+		const tokens = await openTokenStore({ directory, clock, audit });
+		// No request arrives before the server listens, and by then `controls` and `integrations` exist.
+		const services = servicesOf(node, parts, {
+			tokens,
+			controls: () => controls.office(),
+			alerts: () => integrations.alerts(),
+			mlflow: () => integrations.mlflow(),
+		});
+		const rpc: ServedRpc = { services, tokens, events };
+		const server = createRpcServer({
+			...rpc,
+			calls: parts.entries.calls,
+			socketPath: socketPathOf(directory, config),
+			http: config.rpc.http,
+			dashboard: config.dashboard,
+			audit,
+			version: VERSION,
+			log,
+			clock,
+		});
+		return { server, rpc, async stop() {} };
+	});
+	const controls: Controls = await start("controls", () => startNodeControls(node, parts, rpc.tokens));
+	const integrations: Integrations = await start("integrations", () =>
+		startIntegrations(
+			config,
+			{ as: (role, signal) => localRpc(rpc, role, signal), events },
+			{ directory, store: parts.store, log: log.child({ component: "integrations" }) },
+		),
+	);
+	await start("rpc", async () => {
+		await server.start();
+		return server;
+	});
+}
+
+function startNodeControls(node: NodeContext, parts: RunningParts, tokens: TokenStore): Controls {
+	const { store, data, membership, jobs } = parts;
+	return startControls({
+		directory: node.directory,
+		store,
+		tokens,
+		datasets: data.datasets,
+		budgets: new BudgetOffice({ budgets: data.budgets, store, key: node.self }),
+		network: () => membership.federation.network,
+		runningJobs: () => jobs.running,
+		publish: (event) => node.events.publish(event),
+		log: node.log.child({ component: "controls" }),
+	});
+}

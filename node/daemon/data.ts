@@ -1,0 +1,171 @@
+/** Opens the parts that work on the organization's own data: worker threads, budgets, datasets, models and trainers. */
+
+import { join } from "node:path";
+import { WARM_BYTES } from "../../src/jobs/jobCache.ts";
+import { createForecastThread, type ForecastThread } from "../analysis/evaluation/forecasts.ts";
+import { Privacy } from "../analysis/privacy/privacyService.ts";
+import { Tunings } from "../analysis/tuning/tunings.ts";
+import type { AuditProofs } from "../audit/proofs/auditProofs.ts";
+import { Budgets } from "../budget/budgets.ts";
+import { earlierSplits, tellDealings } from "../budget/earlierSplits.ts";
+import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
+import { TightAccountant } from "../budget/tightAccounting.ts";
+import { Datasets } from "../data/datasets.ts";
+import { retireUnsafeSchemas } from "../data/measuring/unsafeSchemas.ts";
+import { LocalStates } from "../jobs/tasks/localStates.ts";
+import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
+import { emptyFolder } from "../lifecycle/dataDirectory.ts";
+import type { Part } from "../lifecycle/lifecycle.ts";
+import { Models } from "../models/models.ts";
+import type { JournalState, Store } from "../store/index.ts";
+import { Trainers } from "../trainers/trainers.ts";
+import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
+import type { NodeEntries } from "./auditEntries.ts";
+import { MiB, type NodeContext } from "./context.ts";
+
+type Pool = WorkerPool<WorkerTask, WorkerResult>;
+
+interface DataParts extends Part {
+	/** The journal records that were still live at start-up, by kind. */
+	readonly records: JournalState["records"];
+	readonly budgets: Budgets;
+	readonly datasets: Datasets;
+	readonly privacy: Privacy;
+	readonly tuning: Tunings;
+	readonly localStates: LocalStates;
+	readonly models: Models;
+	readonly forecastThread: ForecastThread;
+}
+
+/** The parts that are running before the node contacts any peer. */
+export interface LocalParts {
+	readonly store: Store;
+	readonly entries: NodeEntries;
+	readonly auditProofs: AuditProofs;
+	readonly pool: Pool;
+	readonly data: DataParts;
+	readonly trainers: Trainers;
+}
+
+export function startWorkers(node: NodeContext): Pool {
+	return createWorkerPool<WorkerTask, WorkerResult>({
+		script: new URL("../jobs/tasks/trainingWorker.ts", import.meta.url),
+		threads: node.config.training.threads,
+		youngGenerationMiB: 6,
+		mayEndIdle: () => (node.later.jobs?.running ?? 0) === 0,
+		maximumMemoryMiB: threadMemoryMiB(node),
+	});
+}
+
+export async function openData(
+	node: NodeContext,
+	{ store, entries, pool }: Pick<LocalParts, "store" | "entries" | "pool">,
+): Promise<DataParts> {
+	const { backend } = node.config.training;
+	const state = await store.journal.state();
+	const accountant = new TightAccountant({
+		runningJobs: () => node.later.jobs?.running ?? 0,
+		answer: async (question, group) =>
+			answerOf(await pool.run({ kind: "account", question }, { group }), "accounted").stated,
+	});
+	const budgets = new Budgets({
+		journal: store.journal,
+		audit: store.audit,
+		condensed: state.condensed.get(BUDGET_KIND),
+		records: state.records.get(BUDGET_KIND) ?? [],
+		defaults: node.config.budgets,
+		tight: (question, asking) => accountant.answer(question, asking),
+		earlierSplits: () => earlierSplits(store.journal),
+	});
+	const stopBudgetClock = budgets.keepTime(node.fail);
+	const datasets = await openDatasets(node, store, budgets);
+	await entries.foundDatasets(datasets);
+	await tellDealings(budgets, datasets);
+	const privacy = new Privacy({
+		auditLog: store.audit,
+		ledger: budgets.ledger,
+		datasets,
+		engine: { backend, threads: 1 },
+		nowMs: node.clock.nowMs,
+	});
+	const tuning = new Tunings({
+		store,
+		datasets,
+		budgets,
+		backend,
+		log: node.log.child({ component: "tuning" }),
+	});
+	const localStates = new LocalStates(store, node.self.peer);
+	const forecastThread = createForecastThread(threadMemoryMiB(node));
+	return {
+		records: state.records,
+		budgets,
+		datasets,
+		privacy,
+		tuning,
+		localStates,
+		models: createModels(node, { store, pool, datasets, localStates }),
+		forecastThread,
+		async stop() {
+			await datasets.streams.stop();
+			await tuning.stop();
+			await accountant.stop();
+			await forecastThread.stop();
+			await stopBudgetClock();
+		},
+	};
+}
+
+export async function openTrainers(node: NodeContext, store: Store): Promise<Trainers> {
+	node.later.trainers = await Trainers.open({
+		store,
+		directory: node.directory,
+		maximumParameters: node.config.policy.maximumParameters,
+		maximumMemoryMiB: threadMemoryMiB(node),
+		log: node.log.child({ component: "trainers" }),
+	});
+	return node.later.trainers;
+}
+
+async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): Promise<Datasets> {
+	for (const dataset of await retireUnsafeSchemas(store)) {
+		node.log.warn(
+			{ dataset },
+			"the dataset was removed: its schema, written by an earlier version of althing train, reveals record values. Its spent budget is kept",
+		);
+	}
+	return Datasets.open(
+		store,
+		(dataset, records) => budgets.openAccount(dataset, records),
+		(dataset) => node.later.jobs?.using(dataset) ?? [],
+		{ ...node.config.data.streaming, copiesFolder: await emptyFolder(join(node.directory, "copies")) },
+		() => node.later.trainers as Trainers,
+	);
+}
+
+function createModels(
+	{ config, later }: NodeContext,
+	parts: { store: Store; pool: Pool; datasets: Datasets; localStates: LocalStates },
+): Models {
+	const { store, pool, datasets, localStates } = parts;
+	return new Models({
+		store,
+		own: (jobId) => localStates.latest(jobId),
+		held: (hash) => later.jobs?.state(hash),
+		signature: async (jobId) => later.keyUses?.signatureOf({ kind: "model", jobId }),
+		attached: (hash) => later.trainers?.startWith(hash),
+		largestStartBytes: config.network.limits.maximumPayloadMiB * MiB,
+		predict: async (spec, parameters, features) =>
+			answerOf(await pool.run({ kind: "predict", spec, parameters, features }), "predictions").outputs,
+		onTrees: async (task) => answerOf(await pool.run({ kind: "trees", task }), "trees").answer,
+		header: ({ set, description }) => {
+			const own = datasets.get(set);
+			return own?.description.name === description.name ? own.columns : [];
+		},
+	});
+}
+
+/** A thread's memory limit: the allowance for its task, plus the cache that it keeps for other jobs. */
+function threadMemoryMiB({ config }: NodeContext): number {
+	return config.policy.maximumMemoryMiB + WARM_BYTES / MiB;
+}

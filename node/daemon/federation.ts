@@ -1,0 +1,190 @@
+/**
+ * Opens the federation. The network, the threshold key and federated jobs run only while this node is a member, so
+ * they start and stop in the federation's `onMember` and `onLeft` callbacks.
+ */
+
+import { join } from "node:path";
+import { Reconciliation } from "../audit/messages/reconciliation.ts";
+import { Federation } from "../federation/federation.ts";
+import { tellTime } from "../federation/memberClocks.ts";
+import type { Jobs } from "../jobs/jobs.ts";
+import type { Part } from "../lifecycle/lifecycle.ts";
+import type { Libp2pNetwork } from "../network/libp2p/index.ts";
+import { Keys } from "../threshold/keys.ts";
+import { KeyUses } from "../threshold/requests/keyUses.ts";
+import { SOFTWARE } from "../version.ts";
+import { MiB, type NodeContext } from "./context.ts";
+import type { LocalParts } from "./data.ts";
+import { openJobs } from "./jobs.ts";
+
+export interface Membership extends Part {
+	readonly federation: Federation;
+	readonly keys: Keys;
+	readonly keyUses: KeyUses;
+	/** Returns undefined while this node is not a member. */
+	readonly federatedJobs: () => Jobs | undefined;
+}
+
+export async function openFederation(node: NodeContext, local: LocalParts): Promise<Membership> {
+	const { config } = node;
+	const { checkpoints } = local.auditProofs;
+	const jobs = new FederatedJobs(node, local);
+	// A member's callbacks run before `Federation.open` resolves.
+	let opened: Federation | undefined;
+	const { keys, keyUses } = createThresholdKey(node, local, jobs, () => opened);
+	node.later.keyUses = keyUses;
+	const federation = await Federation.open({
+		self: node.self,
+		identitySeed: node.secrets.identitySeed,
+		organization: config.organization.name,
+		software: SOFTWARE,
+		store: local.store,
+		records: local.data.records,
+		autoApproveMembers: config.policy.autoApproveMembers,
+		network: networkOptions(node),
+		declaredRecords: () => local.data.datasets.totalRecords(),
+		log: node.log.child({ component: "federation" }),
+		nowMs: () => performance.now(),
+		publish: node.publish,
+		onCharter: (version) => {
+			node.metrics.charterVersion.set(version);
+			checkpoints.charterChanged();
+			keys.charterChanged();
+			keyUses.charterChanged(version);
+		},
+		signatureOf: async (version) => keyUses.signatureOf({ kind: "charter", version }),
+		onMember: async (network, joined) => {
+			checkpoints.joined(network, joined);
+			await keys.open(network, joined);
+			await keyUses.open(network, joined);
+			tellTime(network, node.clock.nowMs);
+			await jobs.start(network, joined, keyUses);
+		},
+		onLeft: async () => {
+			checkpoints.left();
+			await keyUses.stop();
+			await keys.leave();
+			await jobs.leave();
+		},
+		onFatal: node.fail,
+	});
+	opened = federation;
+	await local.entries.foundCharter(federation.chain);
+	return {
+		federation,
+		keys,
+		keyUses,
+		federatedJobs: () => jobs.current,
+		async stop() {
+			await jobs.stop();
+			await keyUses.stop();
+			await keys.stop();
+			await federation.stop();
+		},
+	};
+}
+
+/** The jobs that this node runs with other members, and the reconciliation of their messages. */
+class FederatedJobs {
+	current: Jobs | undefined;
+	readonly #node: NodeContext;
+	readonly #local: LocalParts;
+	#reconciliation: Reconciliation | undefined;
+
+	constructor(node: NodeContext, local: LocalParts) {
+		this.#node = node;
+		this.#local = local;
+	}
+
+	async start(network: Libp2pNetwork, federation: Federation, keyUses: KeyUses): Promise<void> {
+		const { chain } = federation;
+		if (chain === undefined) return;
+		const { store, auditProofs } = this.#local;
+		this.#reconciliation = new Reconciliation({
+			network,
+			audit: store.audit,
+			cosigned: (peer) => auditProofs.checkpoints.state.cosigned.get(peer),
+			isJob: (jobId) => this.current?.has(jobId) === true,
+			log: this.#node.log.child({ component: "audit" }),
+			publish: this.#node.publish,
+			onFatal: this.#node.fail,
+		});
+		this.current = await openJobs(this.#node, this.#local, {
+			of: "federation",
+			network: this.#reconciliation.network,
+			federationId: chain.federationId,
+			charter: () => federation.chain?.head ?? chain.head,
+			charterByHash: (hash) => federation.charterByHash(hash),
+			beacons: keyUses.beacons,
+		});
+	}
+
+	async stop(): Promise<void> {
+		await this.current?.stop();
+		await this.#reconciliation?.stop();
+	}
+
+	async leave(): Promise<void> {
+		await this.stop();
+		this.current = undefined;
+	}
+}
+
+function createThresholdKey(
+	node: NodeContext,
+	{ store, data }: LocalParts,
+	jobs: FederatedJobs,
+	federation: () => Federation | undefined,
+): Pick<Membership, "keys" | "keyUses"> {
+	const shared = {
+		self: node.self,
+		log: node.log.child({ component: "keys" }),
+		nowMs: () => performance.now(),
+		onFatal: node.fail,
+	};
+	const keys: Keys = new Keys(
+		{
+			...shared,
+			directory: join(node.directory, "keys"),
+			storeKey: node.secrets.storeKey,
+			journal: store.journal,
+			audit: store.audit,
+			records: data.records,
+			publish: (event) => {
+				node.publish(event);
+				if (event.type === "keys.epoch") node.later.keyUses?.keyChanged();
+			},
+		},
+		federation,
+	);
+	const keyUses = new KeyUses({
+		...shared,
+		key: () => keys.current(),
+		autoApproveOpenings: node.config.policy.autoApproveOpenings,
+		isDue: (occasion) => jobs.current?.isDue(occasion) === true,
+		released: (jobId) => data.models.released(jobId),
+		releasedJobs: () => data.models.releasedJobs(),
+		store,
+		publish: node.publish,
+	});
+	return { keys, keyUses };
+}
+
+function networkOptions({ config: { network }, directory, registry }: NodeContext) {
+	return {
+		listen: [...network.listen, ...network.webSocket.listen],
+		...(network.announce.length > 0 ? { announce: network.announce } : {}),
+		bootstrap: network.bootstrap,
+		limits: {
+			maxBlobBytes: network.limits.maximumPayloadMiB * MiB,
+			payloadPermits: network.limits.payloadsInMemory,
+			payloadMemoryBytes: network.limits.payloadMemoryMiB * MiB,
+			messagesPerSecond: network.limits.messagesPerSecond,
+			memberBytesPerSecond: network.limits.megabytesPerSecond * MiB,
+			maxConnections: network.limits.maximumConnections,
+		},
+		relay: network.relay,
+		dataDirectory: directory,
+		metrics: registry,
+	};
+}

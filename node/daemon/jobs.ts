@@ -1,0 +1,136 @@
+/** Opens the job runners, records the model of each finished round, and drains rounds before a shutdown. */
+
+import { join } from "node:path";
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import { DEFAULT_TIMING } from "../../protocols/aggregation/index.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
+import { protocolRounds } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
+import { networkJobOf } from "../../src/techniques/training/plan/opaque.ts";
+import { treeJobOf } from "../../src/techniques/trees/job/opaque.ts";
+import { logModel } from "../compliance/registers/descent.ts";
+import { AllJobs } from "../jobs/allJobs.ts";
+import { Jobs } from "../jobs/jobs.ts";
+import type { JobsOptions } from "../jobs/jobsOptions.ts";
+import { nobodyElse, ownCharter, ownFederationId } from "../jobs/singleOrganization.ts";
+import type { Part } from "../lifecycle/lifecycle.ts";
+import { MiB, type NodeContext } from "./context.ts";
+import type { LocalParts } from "./data.ts";
+
+/** How long a job waits for the remaining members' responses after enough members have accepted. */
+const GATHER_MS = 5_000;
+
+/** The group that a runner's jobs belong to: the federation, or this organization. */
+type JobScope = Pick<
+	JobsOptions,
+	"of" | "network" | "federationId" | "charter" | "charterByHash" | "beacons"
+>;
+
+/** Opens the runner for single-organization jobs, which need no federation, and returns a view of both runners. */
+export async function openOwnJobs(
+	node: NodeContext,
+	local: LocalParts,
+	federatedJobs: () => Jobs | undefined,
+): Promise<Part & { jobs: AllJobs }> {
+	const { peer } = node.self;
+	const charter = ownCharter(peer, node.config.organization.name);
+	const own = await openJobs(node, local, {
+		of: "organization",
+		network: nobodyElse(peer),
+		federationId: ownFederationId(peer),
+		charter: () => charter,
+		// Ignores the hash, which changes when the organization is renamed.
+		charterByHash: () => charter,
+	});
+	const jobs = new AllJobs(own, federatedJobs);
+	node.later.jobs = jobs;
+	return { jobs, stop: () => own.stop() };
+}
+
+export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope): Promise<Jobs> {
+	const { config } = node;
+	const { datasets, budgets, models, localStates, records } = local.data;
+	return Jobs.open({
+		...scope,
+		self: node.self,
+		store: local.store,
+		pool: local.pool,
+		datasets,
+		budgets,
+		siteStates: localStates,
+		startingModels: models.starting,
+		evaluatedModels: models.evaluated,
+		policy: config.policy,
+		characteristics: config.organization.characteristics,
+		backend: config.training.backend,
+		limits: { ...config.jobs, messageBytes: config.network.limits.maximumPayloadMiB * MiB },
+		timing: DEFAULT_TIMING,
+		gatherMs: GATHER_MS,
+		resultsDirectory: join(node.directory, "results"),
+		records,
+		log: node.log.child({ component: "jobs" }),
+		nowMs: () => performance.now(),
+		metrics: node.metrics,
+		publish: (event) => {
+			node.publish(event);
+			if (event.type === "job.personal") local.trainers.jobs.finishOwn(`${event.job}`);
+		},
+		onRound: modelRecorder(node, local, scope),
+		onFatal: node.fail,
+	});
+}
+
+/** Returns a part that gives rounds in flight up to `jobs.drainSeconds` to finish before the node stops. */
+export function roundDrainer(
+	{ config, log }: NodeContext,
+	jobs: AllJobs,
+): Part & { isDraining: () => boolean } {
+	const { drainSeconds } = config.jobs;
+	let isDraining = false;
+	return {
+		isDraining: () => isDraining,
+		async drain() {
+			if (drainSeconds === 0) return;
+			isDraining = true;
+			log.info({ drainSeconds }, "draining");
+			const unfinished = await jobs.drain(drainSeconds * 1000);
+			if (unfinished.length > 0)
+				log.warn({ jobs: unfinished }, "rounds did not end within jobs.drainSeconds: leaving them");
+		},
+		async stop() {},
+	};
+}
+
+function modelRecorder(
+	node: NodeContext,
+	{ store, trainers, data: { budgets, models, localStates } }: LocalParts,
+	scope: JobScope,
+): JobsOptions["onRound"] {
+	return async (job, { round, commonMetrics, stateHash, resultHash }) => {
+		const { model, promise, personalizes } = traitsOf(job.spec);
+		const spec = networkJobOf(model) ?? treeJobOf(model);
+		if (spec === undefined) return;
+		await models.record({
+			jobId: job.jobId,
+			name: spec.name,
+			spec,
+			round,
+			stateHash: toHex(stateHash),
+			resultHash: toHex(resultHash),
+			metrics: { ...commonMetrics },
+			federation: scope.charter().federation,
+			...(promise === undefined
+				? {}
+				: { epsilonSpent: await budgets.spentBy(spec.data.set, job.jobId, promise), delta: promise.delta }),
+			participants: job.participants?.length ?? 0,
+			backend: node.config.training.backend,
+		});
+		// The final evaluation round does not change the model, but it still needs the trainer.
+		if (round < spec.training.rounds) await logModel(store, job.jobId, spec.data.set);
+		if (spec.model.kind === "trainer" && round + 1 >= protocolRounds(spec.training)) {
+			const isReady = !personalizes || (await localStates.finished(job.jobId));
+			trainers.jobs.finish(spec.model.name, job.jobId, () => models.parameters(job.jobId), isReady);
+		}
+		if (scope.of === "federation" && round + 1 >= spec.training.rounds)
+			node.later.keyUses?.modelReleased(job.jobId);
+	};
+}

@@ -1,0 +1,46 @@
+/** Opens the store, and the parts that write and sign its audit log. */
+
+import { join } from "node:path";
+import { AuditProofs } from "../audit/proofs/auditProofs.ts";
+import { summariseInThread } from "../budget/summaries.ts";
+import { hasRunBefore } from "../lifecycle/dataDirectory.ts";
+import type { Part } from "../lifecycle/lifecycle.ts";
+import { openStore, type Store } from "../store/index.ts";
+import { NodeEntries } from "./auditEntries.ts";
+import type { NodeContext } from "./context.ts";
+
+export async function openNodeStore(node: NodeContext): Promise<Part & { store: Store }> {
+	const { directory, log, fail } = node;
+	const store = await openStore({
+		directory: join(directory, "store"),
+		key: node.secrets.storeKey,
+		mustExist: await hasRunBefore(directory),
+		summarise: summariseInThread((error) => log.warn({ err: error }, "could not write the journal summary")),
+		onDamaged: (collection, record) => {
+			log.warn({ collection, record }, "a damaged record was found: check the disk");
+			node.later.entries?.damaged(collection);
+		},
+	});
+	store.journal.failed.then(fail, fail);
+	log.info({ ...store.recovery }, "store open");
+	return { store, stop: () => store.close() };
+}
+
+export async function startNodeEntries(node: NodeContext, store: Store): Promise<NodeEntries> {
+	const { directory, config } = node;
+	const entries = new NodeEntries({ store, directory, config, peer: node.self.peer, onFatal: node.fail });
+	node.later.entries = entries;
+	await entries.start();
+	return entries;
+}
+
+export function openCheckpoints(node: NodeContext, store: Store): Promise<AuditProofs> {
+	return AuditProofs.open({
+		identitySeed: node.secrets.identitySeed,
+		organization: node.config.organization.name,
+		store,
+		log: node.log.child({ component: "audit" }),
+		publish: node.publish,
+		onFatal: node.fail,
+	});
+}
