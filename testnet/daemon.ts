@@ -5,7 +5,7 @@ import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { AlthingError } from "../crypto/error.ts";
-import type { NodeStatus } from "../node/api/services.ts";
+import type { NodeStatus } from "../node/api/operations/node.ts";
 import { createRpcClient, type RpcClient } from "../node/rpc/client.ts";
 import { until, within } from "./deadline.ts";
 import type { Organization } from "./organizations.ts";

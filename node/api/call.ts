@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import type { JsonObject, Role } from "./common.ts";
-import { count, jsonObject, role, time } from "./common.ts";
+import { type nodeEvent, type problemDocument, role, time } from "./common.ts";
 
 export const tokenView = z.object({
 	id: z.string(),
@@ -12,25 +12,6 @@ export const tokenView = z.object({
 	/** `null`: does not expire (only the data directory's own admin token). */
 	expiresAt: time.nullable(),
 	revokedAt: time.nullable(),
-});
-
-/** RFC 9457 problem document, with the dotted error code and its facts beside it. */
-export const problemDocument = z.object({
-	type: z.string(),
-	title: z.string(),
-	status: z.int(),
-	detail: z.string(),
-	code: z.string(),
-	facts: z.record(z.string(), z.unknown()),
-});
-
-/** One entry of the event stream. `id` grows by one; `type` is dotted, e.g. `job.round`. */
-export const nodeEvent = z.object({
-	id: count,
-	at: time,
-	type: z.string(),
-	job: z.string().optional(),
-	data: jsonObject,
 });
 
 export type TokenView = z.infer<typeof tokenView>;

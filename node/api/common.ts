@@ -33,3 +33,22 @@ export const chargedForAnswer = z.object({
 
 export type Role = z.infer<typeof role>;
 export type JsonObject = z.infer<typeof jsonObject>;
+
+/** RFC 9457 problem document, with the dotted error code and its facts beside it. */
+export const problemDocument = z.object({
+	type: z.string(),
+	title: z.string(),
+	status: z.int(),
+	detail: z.string(),
+	code: z.string(),
+	facts: z.record(z.string(), z.unknown()),
+});
+
+/** One entry of the event stream. `id` grows by one; `type` is dotted, e.g. `job.round`. */
+export const nodeEvent = z.object({
+	id: count,
+	at: time,
+	type: z.string(),
+	job: z.string().optional(),
+	data: jsonObject,
+});

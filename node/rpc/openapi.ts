@@ -1,6 +1,6 @@
 /** The OpenAPI 3.1 document, generated from the registry. */
 import { z } from "zod";
-import { nodeEvent, problemDocument } from "../api/call.ts";
+import { nodeEvent, problemDocument } from "../api/common.ts";
 import { PROBLEM_MEDIA_TYPE } from "../api/http/problems.ts";
 import { modelFormats } from "../api/jobs/modelFormats.ts";
 import type { Method } from "./registry.ts";
