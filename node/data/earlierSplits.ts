@@ -2,9 +2,10 @@
  * How the records of data sets were dealt to training and evaluation before budgets knew: the journal has every
  * registration that there ever was.
  */
+
+import type { Budgets } from "../budget/budgets.ts";
 import { dealingOf, type RegisteredDataset, registeredSchema } from "../data/registered.ts";
 import { CHANGE_KIND, decodeChange, type Journal } from "../store/index.ts";
-import type { Budgets } from "./budgets.ts";
 
 /** As the store names it. */
 const DATASETS = "datasets";
