@@ -116,8 +116,8 @@ describe("a node that must not start", () => {
 
 	it.each([
 		["ENOSPC", /disk is full\. Free some space/],
-		["EROFS", /mounted read-only\. Mount it for writing/],
-		["EACCES", /may not use .*owner and the permissions/],
+		["EROFS", /mounted read-only\. Remount it read-write/],
+		["EACCES", /may not use .*owner and permissions/],
 	])(
 		"ends with 74 and one sentence when the disk refuses by %s",
 		{ timeout: TEST_MS },

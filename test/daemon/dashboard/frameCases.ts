@@ -116,7 +116,7 @@ function sessionCases(stage: Stage): void {
 		await page.getByRole("heading", { name: "Sign in" }).waitFor();
 		expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
 		await stage.follow(url);
-		expect(await page.getByRole("alert").textContent()).toContain("used before");
+		expect(await page.getByRole("alert").textContent()).toContain("already been used");
 	});
 
 	it("logs a session's calls under its token's name, and clears the page when that is revoked", async () => {
