@@ -1,8 +1,7 @@
 /** The parts of every admin RPC call: the caller, access tokens, errors and events. */
 
 import { z } from "zod";
-import type { JsonObject, Role } from "./common.ts";
-import { type nodeEvent, type problemDocument, role, time } from "./common.ts";
+import { type JsonObject, type nodeEvent, type problemDocument, type Role, role, time } from "./common.ts";
 
 export const tokenView = z.object({
 	id: z.string(),

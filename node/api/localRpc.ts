@@ -1,7 +1,7 @@
 /** The part of the admin RPC that integrations call from inside the daemon. */
 
 import type { z } from "zod";
-import type { RequestRecord } from "../../src/compliance/registers/requests.ts";
+import type { requestRecordSchema } from "../../src/compliance/registers/requests.ts";
 import type { NodeEvent } from "./call.ts";
 import type { WitnessingView } from "./compliance/auditProofs.ts";
 import type { assessmentView } from "./compliance/controls.ts";
@@ -31,7 +31,7 @@ export interface LocalMethods {
 	"node.resources": { params: NoParams; result: NodeResources };
 	"node.status": { params: NoParams; result: NodeStatus };
 	"peer.list": { params: NoParams; result: { peers: PeerView[] } };
-	"request.list": { params: NoParams; result: { requests: RequestRecord[] } };
+	"request.list": { params: NoParams; result: { requests: z.output<typeof requestRecordSchema>[] } };
 }
 
 /** The admin RPC without a socket or token. It allows and reveals exactly what a token of the same role would. */
