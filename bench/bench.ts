@@ -1,4 +1,4 @@
-/** What a benchmark is, and what the runner wants to know of it. */
+/** The interface between a benchmark and the runner, and shared statistics helpers. */
 
 /** A value of an option: numbers may be given as a list, `--participants 5,12`. */
 export type OptionValue = readonly number[] | string;

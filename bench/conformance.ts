@@ -35,7 +35,7 @@ function summaryOf(protocol: string, judged: readonly Judged[]): Table["rows"][n
 
 export const conformance: Bench<{ only: string }> = {
 	name: "conformance",
-	summary: "every statistic by every protocol, against NumPy, statsmodels and lifelines",
+	summary: "deviation of every statistic and protocol from NumPy, statsmodels and lifelines",
 	options: { only: { description: "a regular expression for the cells' names", default: "." } },
 	libraries: [],
 	notes: [

@@ -1,4 +1,4 @@
-/** Where and on what a figure was measured: without that it means nothing. */
+/** Describes the machine, versions and commit of a measurement. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { arch, availableParallelism, cpus, loadavg, platform, release, totalmem } from "node:os";

@@ -1,6 +1,6 @@
 /**
- * Runs a benchmark and prints its figures with the machine, its load, versions, date and
- * commit: `npm run bench -- NAME [--option value ...] [--json]`; without a name, the list.
+ * Runs a benchmark and prints its results with the machine, load, versions, date and commit: `npm run bench
+ * -- NAME [--option value ...] [--json]`. Without a name, lists the benchmarks.
  */
 import { parseArgs } from "node:util";
 import { AlthingError } from "../crypto/error.ts";

@@ -1,4 +1,4 @@
-/** The whole adversary sweep (test/adversary), or the part of it that the options select. */
+/** Runs the full adversary sweep (test/adversary), or the part that the options select. */
 import { AlthingError } from "../../crypto/error.ts";
 import { describeFinding, playCase, sweep } from "../../test/adversary/harness/sweep.ts";
 import { loadTarget, TARGET_NAMES } from "../../test/adversary/harness/targets.ts";
@@ -18,9 +18,9 @@ type Options = {
 
 export const adversary: Bench<Options> = {
 	name: "adversary",
-	summary: "every role of every protocol misbehaves at every message",
+	summary: "protocol invariants when each role misbehaves at each message",
 	options: {
-		targets: { description: `names with commas between: ${TARGET_NAMES.join(", ")}`, default: "all" },
+		targets: { description: `comma-separated names: ${TARGET_NAMES.join(", ")}`, default: "all" },
 		sample: { description: "single deviations to run for each target; 0 runs all", default: [0] },
 		pairs: { description: "further runs for each target that combine two deviations", default: [0] },
 		seed: { description: "seed of the order, the sample and the pairs", default: [1] },

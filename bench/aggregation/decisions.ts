@@ -1,4 +1,7 @@
-/** How far the decision protocol was explored: every state up to a size, random runs beyond it, and what it sends. */
+/**
+ * Explores the BFT consensus protocol: exhaustively for small sizes, and with random runs beyond them. Also
+ * measures its traffic.
+ */
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { Contest } from "../../testnet/simulate/decisions/contest.ts";
 import { decideInPairs } from "../../testnet/simulate/decisions/encounters.ts";
@@ -207,16 +210,16 @@ export const decisions: Bench<{
 	readonly worlds: readonly number[];
 }> = {
 	name: "decisions",
-	summary: "how far the decision protocol was explored, and what it sends",
+	summary: "state exploration and traffic of BFT consensus",
 	options: {
 		part: { description: `one of ${PARTS.join(", ")}, or all`, default: "all", choices: [...PARTS, "all"] },
 		runs: { description: "random runs", default: [10_000] },
-		worlds: { description: "most worlds of one setting of orders", default: [2_500_000] },
+		worlds: { description: "maximum number of worlds per setting in the orders part", default: [2_500_000] },
 	},
 	libraries: [],
 	notes: [
-		"Corrupt members see everything, sign everything and tell each member another story, also in the calm.",
-		"In the calm messages arrive within 0.1 s; a run may take one iteration more than its faulty members, and one that was spoiled before.",
+		"Corrupt members see everything, sign everything and equivocate, even after the network stabilizes.",
+		"Once the network is stable, messages arrive within 0.1 s. A run may take one iteration more than it has faulty members, plus one that was already disrupted.",
 	],
 	run: async ({ part, runs: [count = 0], worlds: [limit = 0] }) => {
 		const tables = { rules, orders: () => orders(limit), runs: () => runs(count), delays, size };

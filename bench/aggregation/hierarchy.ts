@@ -1,4 +1,4 @@
-/** Secure sums of more members than one session holds: every member of a hierarchy, from its keys to the root. */
+/** Hierarchical secure aggregation for federations too large for one session, simulating every member. */
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import { signingKeyFromSeed, verification } from "../../crypto/primitives/identity.ts";
@@ -33,14 +33,16 @@ const MIB = 2 ** 20;
 
 export const hierarchy: Bench<Options> = {
 	name: "hierarchy",
-	summary:
-		"a secure sum over cohorts, every member simulated from its keys to the root, with latency and dropout",
+	summary: "hierarchical secure aggregation with simulated latency and dropouts",
 	options: {
 		participants: { description: "members of the hierarchy, at most 1024", default: [1000] },
 		cohort: { description: "largest cohort, 3 to 1024", default: [250] },
 		parameters: { description: "coordinates of the vector", default: [1000] },
-		dropout: { description: "share of each cohort that is lost once it is masked against", default: [0.05] },
-		tolerated: { description: "share of a cohort that may be missing, at least the dropout", default: [0.1] },
+		dropout: { description: "fraction of each cohort that drops out after key exchange", default: [0.05] },
+		tolerated: {
+			description: "fraction of a cohort that may be missing, at least the dropout",
+			default: [0.1],
+		},
 		bits: { description: "ring modulus, 8 to 32", default: [16] },
 		latency: { description: "median one-way latency in ms, log-normal", default: [40] },
 		megabits: { description: "every member's uplink in Mbit/s", default: [1000] },
@@ -49,11 +51,11 @@ export const hierarchy: Bench<Options> = {
 	},
 	libraries: ["cborg"],
 	notes: [
-		"Every member is a machine of its own: its part in its cohort's sum and in the decision on that, the check of its way to the root, the check of all included cohorts' certificates, the decision on the root. Every message is encoded, decoded, signed and verified.",
-		"Virtual time: each message takes a latency and its share of the sender's uplink, each step its CPU time on this machine, a member one thing at a time. Cohorts run at the same virtual time, though one after the other here.",
-		"When all of a cohort have its sum, their sessions are dropped; the tree is climbed by what stands above them, from the time at which each had the sum.",
-		"Computed once in a process instead of by every member, since the result is the same: checks of signatures and certificates that were checked before, the removal of the masks from a cohort's sum, the encoding of a message to many. `aloneSeconds` adds the first two for a member with a machine to itself, up to its cohort's sum; `checkAllSeconds` is what it pays for all certificates of the tree.",
-		"Cohorts have to assume more corrupt members than their share: chance deals them unevenly, and no cohort may fall.",
+		"Each member is simulated as a separate machine. It takes part in its cohort's aggregation and consensus, checks its path to the root and all included cohorts' certificates, and takes part in consensus on the root. Every message is encoded, decoded, signed and verified.",
+		"In virtual time, a message takes its latency plus its share of the sender's uplink, and a step takes its CPU time on this machine. Cohorts are concurrent in virtual time, although they run in sequence here.",
+		"Once a cohort has its sum, its sessions are dropped. Aggregation up the tree continues from the time at which each member had the sum.",
+		"Identical work is done once per process: repeated signature and certificate checks, unmasking a cohort's sum, and encoding a broadcast. `aloneSeconds` adds the first two back for a member on its own machine, up to its cohort's sum. `checkAllSeconds` is its cost for all certificates in the tree.",
+		"Cohorts must tolerate more than their proportional share of corrupt members, because random assignment is uneven and no cohort may fail.",
 	],
 	async run(options) {
 		const summary: Table["rows"][number][] = [];
@@ -186,7 +188,7 @@ function runCohort(worker: Worker, cohort: number): Promise<CohortReport> {
 	});
 }
 
-/** All members from their cohort's sum to the root. @throws Error when anybody gets no root, or a wrong one */
+/** Runs all members from their cohort's sum to the root. @throws Error if a member gets no root, or a wrong one */
 function climb(setting: HierarchySetting, reports: readonly CohortReport[]) {
 	const indexOf = new Map(setting.peers.map((peer, index) => [peer, index]));
 	const combiner = combinerOf(setting);

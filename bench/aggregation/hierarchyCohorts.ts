@@ -1,6 +1,6 @@
 /**
- * Worker thread of the hierarchy bench: runs cohorts one after the other, each on a network of its own in virtual
- * time, until all that are left have their cohort's sum.
+ * A worker thread of the hierarchy benchmark. It runs cohorts in sequence, each on its own simulated network,
+ * until all survivors have their cohort's sum.
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { verification } from "../../crypto/primitives/identity.ts";

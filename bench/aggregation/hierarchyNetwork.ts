@@ -1,7 +1,7 @@
 /**
- * Members of a hierarchy on a network of their own: one queue of events in virtual time, latencies drawn from a
- * seeded log-normal distribution, every sender's uplink and every machine busy with one thing at a time. A step
- * takes as long as its CPU time on this machine.
+ * A simulated network for the members of a hierarchy: one event queue in virtual time, seeded log-normal
+ * latencies, and uplinks and machines that do one thing at a time. A step lasts as long as its CPU time on
+ * this machine.
  */
 import { hash } from "node:crypto";
 import { verification } from "../../crypto/primitives/identity.ts";

@@ -1,4 +1,4 @@
-/** One measured hierarchy: what every thread of it agrees on. */
+/** The parameters of one hierarchy benchmark, shared by its threads. */
 import { type SigningKey, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { type AssignedCohort, type OwnSum, RootSum } from "../../protocols/aggregation/hierarchy/index.ts";

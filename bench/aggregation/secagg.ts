@@ -1,4 +1,4 @@
-/** Secure aggregation at every scale: whole cohorts with real protocol messages, on all cores. */
+/** Measures secure aggregation on whole cohorts with real protocol messages, using all cores. */
 import { availableParallelism } from "node:os";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { rulesSchema } from "../../protocols/federation/charter/rules.ts";
@@ -24,16 +24,16 @@ type Row = Table["rows"][number];
 
 export const secagg: Bench<Options> = {
 	name: "secagg",
-	summary: "CPU, bytes, memory and critical path of one secure aggregation, a whole cohort in one process",
+	summary: "CPU, traffic, memory and critical path of secure aggregation, in one process",
 	options: {
 		participants: { description: "cohort sizes, 3 to 1024", default: [10, 50, 100, 300, 1000] },
 		parameters: { description: "coordinates of the vector", default: [10_000, 100_000, 1_000_000] },
 		dropout: {
-			description: "share of the cohort that is lost once it is masked against",
+			description: "fraction of the cohort that drops out after key exchange",
 			default: [0, 0.05, 0.3],
 		},
 		tolerated: {
-			description: "share that may be missing from the sum, at least the dropout",
+			description: "fraction that may be missing from the sum, at least the dropout",
 			default: [0.1],
 		},
 		bits: { description: "ring modulus, 8 to 32", default: [16] },
@@ -42,12 +42,12 @@ export const secagg: Bench<Options> = {
 	},
 	libraries: ["cborg"],
 	notes: [
-		"The coordinator runs in one thread, everybody else in the others; every message is encoded, decoded, signed and verified as on a network, and has no latency. Work on vectors, which a node gives to a worker thread, is done where it is asked for.",
-		"Participants drop out after the cohort is masked against each other and before they send their input, which is the dearest moment: their masks must be recovered and removed.",
-		"Computed once a thread instead of by every participant, since the bytes and so the result are the same: checks of signatures (of adverts, sharings, inputs, projections, votes), decoding and hashing of statements that the coordinator passes on to many (adverts, sharings, signed inputs), the check of the survivors' certificate, the check of the opening, the removal of the masks from the sum; the parsing of signers' keys and the order of the ring. `aloneSeconds` adds them all but the last: what a participant computes on a machine of its own, once its code is compiled. Nothing else is shared. The columns `spared` say what each would have been.",
+		"The coordinator runs in one thread and the participants in the others. Every message is encoded, decoded, signed and verified, with no latency. Vector operations, which a node sends to a worker thread, run inline.",
+		"Participants drop out after key exchange and before sending their input. This is the most expensive moment, because their masks must be recovered and removed.",
+		"Work on identical bytes is done once per thread: signature checks, decoding and hashing of relayed statements, checks of the survivors' certificate and of the opening, unmasking, and parsing keys and ordering the ring. `aloneSeconds` adds back all but the last, giving a participant's cost on its own machine with compiled code. Nothing else is shared. The `spared` columns show each saving.",
 		"Per-participant figures are means over the survivors that do not coordinate, and the largest where it says so; bytes are sent and received together. Naive bytes are 4 per parameter, sent once in the clear.",
-		"coordinatorPeakMiB is the most that heap and buffers of the coordinator's thread held above those before, looked at three times a stage after collecting garbage: what it keeps of everybody, its part as a participant, and encoded messages on their way. It sums inputs as they come.",
-		"participantPeakMiB is the same for the threads that play participants, by participant: its own vector, the masked one, the masked sum and the opened one, as far as it holds them at a time, but not what a piece of work takes for a moment, a few MiB.",
+		"coordinatorPeakMiB is the peak growth of the coordinator thread's heap and buffers, sampled three times per stage after garbage collection. It covers per-member state, the coordinator's own participation and messages in transit. Inputs are summed as they arrive.",
+		"participantPeakMiB is the same per participant. It covers the plain and masked vectors and sums that are held at one time, but not a few MiB of temporary memory.",
 		"criticalSeconds is the CPU on the longest path if every participant had a machine: the coordinator's, and in each phase the slowest participant's with the median's share of what was computed once.",
 		"Phases sum a participant's own steps by the phase it was in, encoding and decoding included, and its vector work by kind. The thread's CPU clock moves with the scheduler's ticks, so figures of a few milliseconds are coarse.",
 	],

@@ -1,6 +1,6 @@
 /**
- * Runs one aggregation of a whole cohort: the coordinator in this thread, everybody else in worker threads, with
- * the protocol's own bytes between them.
+ * Runs one aggregation of a whole cohort. The coordinator runs in this thread and the participants in worker
+ * threads, exchanging encoded protocol messages.
  */
 import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";

@@ -1,4 +1,7 @@
-/** What a thread's participants share of each other's work on the same public bytes, and what it cost. */
+/**
+ * Caches the computations that a thread's participants repeat on the same public bytes, and records their
+ * cost.
+ */
 import { verification } from "../../crypto/primitives/identity.ts";
 import type { PublicComputation, PublicComputations } from "../../protocols/aggregation/index.ts";
 

@@ -1,4 +1,4 @@
-/** One measured aggregation: what every thread of it agrees on. */
+/** The parameters of one secure aggregation benchmark, shared by its threads. */
 
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";

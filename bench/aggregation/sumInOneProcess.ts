@@ -1,4 +1,4 @@
-/** A secure sum whose members all run in this process, with every message encoded and decoded as between nodes. */
+/** Runs secure aggregation with all members in this process, encoding and decoding every message. */
 import type { SigningKey } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import {

@@ -14,7 +14,7 @@ const ROUNDS_OF_A_JOB = 1000;
 
 export const auditLog: Bench<Options> = {
 	name: "audit-log",
-	summary: "durable entries a second, and what a start and a search take in a long audit log",
+	summary: "write throughput, start-up and search time of a long audit log",
 	options: {
 		entries: { description: "entries in the log", default: [1_000_000] },
 		batch: { description: "entries that are written together", default: [1000] },

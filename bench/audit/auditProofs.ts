@@ -1,4 +1,4 @@
-/** How fast both verifiers get through a bundle, and how large the proof of one entry is. */
+/** Measures how fast both verifiers check a bundle, and the size of an inclusion proof. */
 import { execFileSync } from "node:child_process";
 import { createReadStream } from "node:fs";
 import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
@@ -33,7 +33,7 @@ const TIMED_PYTHON =
 export const auditProofs: Bench<{ entries: readonly number[] }> = {
 	name: "audit-proofs",
 	summary: "verifying an exported audit log, in TypeScript and in Python",
-	options: { entries: { description: "in the log", default: [1_000_000] } },
+	options: { entries: { description: "entries in the log", default: [1_000_000] } },
 	libraries: [],
 	notes: [
 		`A file of entries of ${ENTRY_BYTES} bytes, under a checkpoint with ${WITNESSES} cosignatures.`,

@@ -1,4 +1,4 @@
-/** What garbled circuits cost: their gates alone, and whole computations among two and three parties. */
+/** Measures garbled circuits: the gates alone, and complete computations among two and three parties. */
 import {
 	type Bits,
 	type BooleanCircuit,
@@ -30,13 +30,13 @@ const BITS = 32;
 
 export const circuits: Bench<Options> = {
 	name: "circuits",
-	summary: "garbled circuits: AND gates a CPU second, and comparisons among two and three parties",
+	summary: "garbled circuits: AND gates per CPU second, and two- and three-party comparisons",
 	options: {
 		comparisons: {
 			description: "pairs of 32-bit numbers that are compared at once",
 			default: [1000, 50_000],
 		},
-		repetitions: { description: "of each measurement, whose median is told", default: [5] },
+		repetitions: { description: "repetitions of each measurement; the median is reported", default: [5] },
 	},
 	libraries: [],
 	notes: [

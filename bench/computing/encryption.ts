@@ -1,4 +1,7 @@
-/** Regressions under homomorphic encryption beside the same in the clear, on shipped data sets whose columns are divided; and sums. */
+/**
+ * Measures sums and regressions under homomorphic encryption. Regressions run on vertically split datasets
+ * and are compared with plaintext ones.
+ */
 import { join } from "node:path";
 import { coefficientCount } from "../../crypto/homomorphic/coefficientRing.ts";
 import { MatrixOwner, productLayout, VectorOwner } from "../../crypto/homomorphic/maskedProducts.ts";
@@ -32,9 +35,9 @@ const REPETITIONS = 7;
 
 export const encryption: Bench<Options> = {
 	name: "encryption",
-	summary: "regressions and sums under homomorphic encryption, regressions beside the same in the clear",
+	summary: "sums and regressions under homomorphic encryption",
 	options: {
-		steps: { description: "of gradient descent", default: [100] },
+		steps: { description: "gradient descent steps", default: [100] },
 		columns: { description: "of one organization, for the table of single products", default: [16, 64] },
 	},
 	libraries: ["node-seal"],

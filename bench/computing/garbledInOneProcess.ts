@@ -1,4 +1,4 @@
-/** Parties that compute a garbled circuit with each other in one process, turn by turn, each counted for itself. */
+/** Runs the parties of a garbled circuit in one process, and measures each separately. */
 import { setTimeout as wait } from "node:timers/promises";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { GarbledHost } from "../../src/techniques/mpc/garbled/execution/host.ts";

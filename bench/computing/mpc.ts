@@ -1,4 +1,6 @@
-/** What computing on shares costs, beside MPyC where the machine has it, and what MP-SPDZ was measured to take. */
+/**
+ * Measures secret-shared MPC, compared with MPyC if it is installed and with recorded results for MP-SPDZ.
+ */
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -40,23 +42,23 @@ const field = FIELDS.p127;
 
 export const mpc: Bench<Options> = {
 	name: "mpc",
-	summary: "computing on shares: multiplications, and single operations among many parties",
+	summary: "MPC multiplications and basic operations",
 	options: {
-		parties: { description: "that multiply", default: [2, 3, 5, 10] },
-		products: { description: "multiplications at once", default: [100_000] },
+		parties: { description: "number of parties", default: [2, 3, 5, 10] },
+		products: { description: "multiplications per batch", default: [100_000] },
 		many: {
 			description: "parties of the single operations and of one more session; 0: none",
 			default: [100],
 		},
-		"delay-ms": { description: "from one party to another while a regression is trained", default: [40] },
+		"delay-ms": { description: "one-way latency while training a regression", default: [40] },
 		python: { description: "interpreter that may have MPyC", default: "python3" },
 	},
 	libraries: [],
 	notes: [
 		"Elements are modulo 2^127 - 1; fewer than half of the parties may be corrupt. All parties run in one process: CPU is that of all, divided by them.",
 		"Unchecked: masks, products, messages and their opening. Checked: a whole session, from the exchange of keys over the sharing of both factors to the sum of all products, in which every wrong share or product is found.",
-		"Two parties make products under encryption, which takes both to keep to the protocol; starting the library is left out.",
-		"Figures of MP-SPDZ were measured on another day, on a machine of the same kind; see the comment in bench/computing/mpc.ts.",
+		"Two parties generate products with homomorphic encryption, which is secure against semi-honest parties only. Library start-up is excluded.",
+		"The MP-SPDZ results are from a separate run on the same type of machine; see bench/computing/mpc.ts.",
 		"The regression is that of jobs (program: logistic_regression) with every check; what comes before the data are shared needs nobody's records.",
 		"Single operations are on vectors of 1,000 elements: the dealer's sharing, and a receiver's opening with the check that all shares fit.",
 	],

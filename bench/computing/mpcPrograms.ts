@@ -1,4 +1,4 @@
-/** What each program on shares costs: the examples in configs/jobs, on the shipped data sets. */
+/** Measures each MPC program, using the examples in configs/jobs and the bundled datasets. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
@@ -29,11 +29,11 @@ const JOBS = join(ROOT, "configs/jobs");
 
 export const mpcPrograms: Bench<Options> = {
 	name: "mpc-programs",
-	summary: "the example jobs on shares and as garbled circuits: messages, bytes and time",
+	summary: "rounds, traffic and time of the example MPC and garbled-circuit jobs",
 	options: {
 		jobs: { description: "regular expression for the names of the job files", default: "." },
-		parties: { description: "that compute, each with its part of the data set", default: [3] },
-		delays: { description: "milliseconds from sending to hearing", default: [0] },
+		parties: { description: "number of parties, each with its own part of the dataset", default: [3] },
+		delays: { description: "one-way latency in milliseconds", default: [0] },
 	},
 	libraries: [],
 	notes: [

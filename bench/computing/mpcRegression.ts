@@ -1,4 +1,4 @@
-/** A logistic regression on shares, with the parties as far apart as on different continents. */
+/** A logistic regression under MPC with intercontinental latency. */
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { logisticRegression } from "../../src/techniques/mpc/programs/training/logisticRegression.ts";
 import { StageCircuit } from "../../src/techniques/mpc/stageCircuit.ts";

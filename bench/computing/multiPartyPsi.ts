@@ -1,4 +1,4 @@
-/** What it takes several organizations to compare hashed keys by shares of zero: the one that finds them, and each other one. */
+/** Measures multi-party PSI based on shares of zero, for the receiver and for each other party. */
 
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { drawBlind } from "../../crypto/psi/blindedFunction.ts";

@@ -1,4 +1,4 @@
-/** Parties that compute on shares with each other in one process, round by round, each counted for itself. */
+/** Runs the parties of an MPC computation in one process, round by round, and measures each separately. */
 import { setTimeout as wait } from "node:timers/promises";
 import { thresholdAmong } from "../../crypto/mpc/fields/setKeys.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";

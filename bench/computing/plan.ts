@@ -1,4 +1,7 @@
-/** Whether `althing job plan` is right: jobs under every protocol that they may have, and how often the chosen one is the quickest. */
+/**
+ * Checks `althing job plan`: runs jobs under every eligible protocol, and counts how often the planner chose
+ * the fastest.
+ */
 import { join } from "node:path";
 import { merkleTree } from "../../crypto/primitives/merkle.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
@@ -42,11 +45,11 @@ const CHUNK_KEYS = 4096;
 
 export const plan: Bench<Options> = {
 	name: "plan",
-	summary: "whether the protocol that a job is planned with is the quickest one",
+	summary: "how often the planner chooses the fastest protocol",
 	options: {
-		keys: { description: "of each organization whose records are compared", default: [200, 3000, 30_000] },
+		keys: { description: "keys per organization in PSI jobs", default: [200, 3000, 30_000] },
 		groups: { description: "that are compared by their sizes", default: [3, 12, 60] },
-		roundTrips: { description: "milliseconds between the organizations", default: [1, 40] },
+		roundTrips: { description: "round-trip times between organizations, in milliseconds", default: [1, 40] },
 		megabits: { description: "a second between the organizations", default: [100] },
 	},
 	libraries: [],

@@ -1,4 +1,6 @@
-/** What a private set intersection costs one organization, key by key; beside it @openmined/psi.js, where it is at hand. */
+/**
+ * Measures the per-key cost of PSI for one organization, compared with @openmined/psi.js if it is available.
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
@@ -312,15 +314,15 @@ type Options = {
 
 export const psi: Bench<Options> = {
 	name: "psi",
-	summary: "a private set intersection, for one organization",
+	summary: "cost of private set intersection (PSI) per organization",
 	options: {
-		keys: { description: "keys of each organization, half of them common", default: [10_000] },
+		keys: { description: "keys per organization, half of them in the intersection", default: [10_000] },
 		transfer: {
-			description: "the same where they are compared by oblivious transfer, which begins with half a second",
+			description: "keys for PSI by oblivious transfer, which has a fixed setup cost",
 			default: [200_000],
 		},
-		many: { description: "the same among three organizations", default: [10_000] },
-		enough: { description: "the same where some of several organizations are enough", default: [2000] },
+		many: { description: "keys for three-party PSI", default: [10_000] },
+		enough: { description: "keys for threshold PSI", default: [2000] },
 		openmined: { description: "folder of the package @openmined/psi.js, to measure beside it", default: "" },
 	},
 	libraries: ["libsodium-wrappers-sumo"],

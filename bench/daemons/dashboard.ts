@@ -17,7 +17,7 @@ const QUIET_MS = 500;
 
 export const dashboard: Bench<Options> = {
 	name: "dashboard",
-	summary: "the dashboard with many jobs and accounts: size, time to first data, cost of an update",
+	summary: "dashboard size, load time and update cost with many jobs and accounts",
 	options: {
 		jobs: { description: "private trainings of two rounds, on three daemons", default: [100] },
 		accounts: { description: "privacy accounts that are opened", default: [1000] },

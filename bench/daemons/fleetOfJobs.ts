@@ -1,4 +1,4 @@
-/** Daemons on this machine that train small models on the digits together, for benches of many jobs. */
+/** Sets up local daemons that train small models on the digits dataset, for benchmarks with many jobs. */
 import { writeFile } from "node:fs/promises";
 import { stringify } from "yaml";
 import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";

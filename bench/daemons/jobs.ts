@@ -1,4 +1,4 @@
-/** Many jobs at once on a real fleet: daemons as processes of their own, small models on the digits. */
+/** Runs many concurrent jobs on real daemons, with small models on the digits dataset. */
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../crypto/error.ts";
@@ -26,7 +26,7 @@ const SHARES = [0.1, 0.25, 0.5, 0.75, 0.9, 1];
 
 export const jobs: Bench<Options> = {
 	name: "jobs",
-	summary: "many training jobs at once on a few daemons: fairness, waits, memory and CPU",
+	summary: "fairness, waiting time, memory and CPU with many concurrent jobs",
 	options: {
 		jobs: { description: "jobs submitted at once", default: [100] },
 		rounds: { description: "rounds of each job", default: [5] },
@@ -43,11 +43,11 @@ export const jobs: Bench<Options> = {
 			description: "together, or serial: each job is submitted when the one before has completed",
 			default: "together",
 		},
-		minutes: { description: "give up after so many", default: [15] },
+		minutes: { description: "timeout in minutes", default: [15] },
 	},
 	libraries: ["libp2p", "onnxruntime-node", "level"],
 	notes: [
-		"Real daemons over libp2p on this machine, one worker thread each; every job is private training with noise in shares under masks, charged to the one account of each site's data set.",
+		"Real daemons run over libp2p on this machine, with one worker thread each. Every job uses distributed differential privacy and secure aggregation, and is charged to one account per node.",
 		"Progress is the certified rounds of each job at the first node at a share of the whole time; Jain's index is (sum x)^2 / (n sum x^2), 1 when all jobs have had as many rounds.",
 		"CPU, memory and event-loop delay are those of the daemons' own metrics, all threads, from the first submission to the last completion; memory per job is the growth from before the submission to the peak, divided by the jobs. Waits are of tasks for the worker thread.",
 	],

@@ -1,4 +1,4 @@
-/** One round of a large model on real daemons: how much memory each process takes, and which was coordinator. */
+/** Measures each daemon's memory, by role, while training a large model. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { stringify } from "yaml";
@@ -31,25 +31,25 @@ const MIB = 2 ** 20;
 
 export const large: Bench<Options> = {
 	name: "large",
-	summary: "memory of real daemons in rounds of a large model",
+	summary: "daemon memory while training a large model",
 	options: {
 		participants: { description: "daemons, 3 to 20", default: [5] },
 		parameters: {
-			description: "about so many, of a perceptron",
+			description: "approximate size of the perceptron",
 			default: [25_000_000],
 		},
 		rounds: { description: "rounds of the job", default: [2] },
 		epsilon: {
-			description: "privacy budget, noise in shares; 0 for a job without, whose updates are screened",
+			description: "epsilon for distributed differential privacy; 0 runs without it, with input validation",
 			default: [0, 8],
 		},
-		minutes: { description: "give up after so many", default: [20] },
+		minutes: { description: "timeout in minutes", default: [20] },
 	},
 	libraries: ["libp2p", "onnxruntime-node"],
 	notes: [
-		"Peaks are the largest resident set that the system counted for each process (VmHWM), from the submission of the job to its end; what the process held before is taken off. Training is in them: the engine's own parameters, gradients and activations.",
-		"Bytes per parameter are also told by what the round was doing: training (with the exchange of keys and, for the coordinator, of masked inputs), deciding on the masked sum, opening it and working out the next model.",
-		"All daemons share this machine; records, their number and the model's task are of no interest here.",
+		"Peaks are each process's maximum resident set (VmHWM) during the job, minus its size before. They include the training engine's parameters, gradients and activations.",
+		"Bytes per parameter are also reported by phase: training (including key exchange and, at the coordinator, masked inputs), consensus on the masked sum, and unmasking and updating the model.",
+		"All daemons share this machine. The records and the learning task do not matter here.",
 	],
 	async run({ participants, parameters, rounds, epsilon, minutes }) {
 		const rows: Row[] = [];

@@ -1,4 +1,4 @@
-/** A whole round: daemons as processes of their own, over libp2p, on a real data set. */
+/** Measures complete rounds on daemon processes that communicate over libp2p. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
@@ -19,18 +19,18 @@ const TESTNET = fileURLToPath(new URL("../../bin/testnet.mjs", import.meta.url))
 
 export const round: Bench<Options> = {
 	name: "round",
-	summary: "rounds of a whole federation: one daemon process for each organization, on this machine",
+	summary: "time and traffic of testnet rounds, with and without dropouts",
 	options: {
 		nodes: { description: "organizations, 3 to 20", default: [5] },
 		rounds: {
-			description: `rounds of the job, below ${MIN_ROUNDS_FOR_SCRIPT}: from there on the testnet plays out failures of its own`,
+			description: `rounds of the job, below ${MIN_ROUNDS_FOR_SCRIPT}, where the testnet starts to inject failures`,
 			default: [10],
 		},
 		dropout: {
 			description: "share of the participants killed while one round collects updates",
 			default: [0, 0.2],
 		},
-		data: { description: "a shipped data set", default: "digits-8x8" },
+		data: { description: "a bundled dataset", default: "digits-8x8" },
 	},
 	libraries: ["libp2p", "onnxruntime-node", "level"],
 	notes: [

@@ -1,4 +1,4 @@
-/** What a stopped node has signed in decisions, read from its journal, and whether any of it excludes the rest. */
+/** Reads the consensus statements that a stopped node signed from its journal, and finds conflicting ones. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { decodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";

@@ -27,7 +27,7 @@ type Options = { readonly trials: readonly number[]; readonly rows: readonly num
 
 export const overlap: Bench<Options> = {
 	name: "overlap",
-	summary: "misses and false matches of the sketches by which budgets follow records",
+	summary: "false negatives and false positives of dataset overlap detection",
 	options: {
 		trials: { description: "per edit; five times as many per size of unrelated tables", default: [4] },
 		rows: { description: "of generated tables", default: [1000] },

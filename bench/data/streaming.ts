@@ -1,4 +1,6 @@
-/** Passes over a generated file larger than memory: rows and bytes a second, memory over time, rounds a pass. */
+/**
+ * Measures throughput, memory and rounds per pass when streaming a generated file that is larger than memory.
+ */
 import { execFile } from "node:child_process";
 import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -27,7 +29,7 @@ type Options = {
 
 export const streaming: Bench<Options> = {
 	name: "streaming",
-	summary: "exact Poisson passes over a file larger than memory",
+	summary: "Poisson sampling from a file larger than memory",
 	options: {
 		"size-gb": { description: "size of the generated files, GB (10^9 bytes)", default: [0.05] },
 		formats: {
@@ -36,7 +38,7 @@ export const streaming: Bench<Options> = {
 			choices: ["parquet", "csv", "both"],
 		},
 		passes: {
-			description: "which are measured",
+			description: "the kinds of pass to measure",
 			default: "all",
 			choices: ["poisson", "survey", "epoch", "all"],
 		},

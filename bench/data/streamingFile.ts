@@ -1,6 +1,6 @@
 /**
- * Writes a file of random records for the streaming bench, in a process of its own, so that what the
- * writer takes of memory is not in the figures: `node streamingFile.ts FILE ROWS FEATURES [LABEL_SQL]`.
+ * Writes random records for the streaming benchmark, in a separate process so that the writer's memory is not
+ * measured: `node streamingFile.ts FILE ROWS FEATURES [LABEL_SQL]`.
  */
 import { DuckDBInstance } from "@duckdb/node-api";
 

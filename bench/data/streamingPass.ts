@@ -1,6 +1,6 @@
 /**
- * One pass of the streaming bench, in a process of its own, so that its memory is its own and nothing
- * that an earlier pass has left: `node streamingPass.ts '{"path": ..., ...}'` prints a {@link PassFigures}.
+ * Runs one pass of the streaming benchmark in a fresh process, so that earlier passes do not affect its
+ * memory: `node streamingPass.ts '{"path": ..., ...}'` prints a {@link PassFigures}.
  */
 import { openLocation, type StreamedLocation } from "../../node/data/sources/location.ts";
 import { surveySet } from "../../node/data/streaming/surveySet.ts";

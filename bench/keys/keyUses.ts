@@ -1,4 +1,4 @@
-/** What it costs one holder to use a threshold key: to sign, to open, and to draw a value. */
+/** Measures one holder's cost of using a threshold key to sign, decrypt and draw a random value. */
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { deal } from "../../crypto/threshold/dealing.ts";
 import { isOpeningShare, openingShare, openKey, sealKey } from "../../crypto/threshold/encryption.ts";
@@ -63,10 +63,10 @@ function row(holders: number): Table["rows"][number] {
 
 export const keyUses: Bench<{ holders: readonly number[] }> = {
 	name: "key-uses",
-	summary: "signing, opening and drawing values with a threshold key",
+	summary: "threshold signing, decryption and random values",
 	options: { holders: { description: "holders of the key", default: [5, 20, 100] } },
 	libraries: ["libsodium-wrappers-sumo", "@noble/curves"],
-	notes: ["Who asks checks t answers of others; a signature is checked as a whole."],
+	notes: ["The requester verifies t responses. A signature is verified once, as a whole."],
 	run: async ({ holders }) => [
 		{ title: "one member's steps, CPU time, median of seven", rows: holders.map(row) },
 	],

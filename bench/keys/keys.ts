@@ -1,4 +1,4 @@
-/** What the steps of a threshold key's life cost one holder. */
+/** Measures one holder's cost for each step in a threshold key's lifecycle. */
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { areValuesOf, combineCommitments, combineValues, deal } from "../../crypto/threshold/dealing.ts";
 import { type Keyset, PURPOSES, publicShare, type SecretValues } from "../../crypto/threshold/keyset.ts";
@@ -52,7 +52,7 @@ function row(holders: number): Table["rows"][number] {
 
 export const keys: Bench<{ holders: readonly number[] }> = {
 	name: "keys",
-	summary: "steps of making, renewing and repairing a threshold key",
+	summary: "threshold key generation, refresh and repair",
 	options: { holders: { description: "holders of the key", default: [5, 20, 100] } },
 	libraries: ["@noble/curves", "libsodium-wrappers-sumo"],
 	notes: ["A holder checks one dealing of each dealer, and recomputes the commitments once, with pauses."],

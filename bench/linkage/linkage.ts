@@ -12,7 +12,7 @@ const FIELDS = {
 
 export const linkage: Bench<{ "maximum-records": readonly number[] }> = {
 	name: "linkage",
-	summary: "recall and precision of multi-pass matching on FEBRL dataset 4, and of similar names",
+	summary: "recall and precision of record linkage on FEBRL dataset 4 and on similar names",
 	options: {
 		"maximum-records": {
 			description: "data.maximumRecords, which the passes are derived for",

@@ -14,7 +14,7 @@ type Options = { area: string; tests: string; sample: readonly number[] };
 
 export const mutations: Bench<Options> = {
 	name: "mutations",
-	summary: "which wrong limits the tests of the ledger, policy, thresholds and bounds notice",
+	summary: "mutation testing of the limits in the ledger, policy, thresholds and bounds",
 	options: {
 		area: { description: "the limits to change", default: "all", choices: ["all", ...Object.keys(AREAS)] },
 		tests: {

@@ -27,9 +27,9 @@ type Options = { readonly only: string; readonly length: string; readonly cache:
 
 export const peers: Bench<Options> = {
 	name: "peers",
-	summary: "Althing beside Flower, NVIDIA FLARE, PyTorch, Opacus, dp-accounting, MPyC and psi.js",
+	summary: "comparison with Flower, NVIDIA FLARE, PyTorch, Opacus, dp-accounting, MPyC and psi.js",
 	options: {
-		only: { description: `rows to measure, with commas between: ${NAMES}`, default: "all" },
+		only: { description: `comma-separated rows to measure: ${NAMES}`, default: "all" },
 		length: { description: "full, or short to try the set-up", default: "full", choices: ["full", "short"] },
 		cache: {
 			description: "folder that the peers are installed in",

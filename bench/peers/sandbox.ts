@@ -1,6 +1,6 @@
 /**
- * Runs one program in namespaces of its own. Its network is loopback alone, and all that it started ends with it.
- * It gets an empty home, its setting in `BENCH_SETTING`, and nothing else of the caller's environment but `PATH`.
+ * Runs a program in its own namespaces, with loopback networking only. Its child processes end with it. It
+ * gets an empty home folder, its setting in `BENCH_SETTING`, and only `PATH` from the caller's environment.
  */
 import { execFile, spawn } from "node:child_process";
 import { EventEmitter, on, once } from "node:events";

@@ -1,4 +1,7 @@
-/** Short measurements, repeated in turns: a machine's speed drifts by more than most gaps between systems. */
+/**
+ * Alternates short measurements, because a machine's speed drifts by more than most differences between
+ * systems.
+ */
 import { median } from "../bench.ts";
 import type { Outcome } from "./runner.ts";
 

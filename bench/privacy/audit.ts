@@ -1,4 +1,4 @@
-/** Audits of privacy by experiment: correct and deliberately broken training through the real path. */
+/** Empirical privacy audits of correct and deliberately broken training, using the real training code. */
 import { gradientCanaries, mislabelledCanaries } from "../../src/analysis/privacyAudit/canaries.ts";
 import { auditTraining, claimOf, type TrainingRun } from "../../src/analysis/privacyAudit/trainingAudit.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
@@ -25,10 +25,10 @@ const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
 
 export const audit: Bench<Options> = {
 	name: "audit",
-	summary: "canaries in correct and deliberately broken training: what an audit proves of each",
+	summary: "empirical privacy audits of correct and deliberately broken training",
 	options: {
 		runs: { description: "trainings with canaries for each mechanism", default: [5] },
-		epsilon: { description: "claimed by the audited jobs", default: [8] },
+		epsilon: { description: "the epsilon that the audited jobs claim", default: [8] },
 	},
 	libraries: ["onnxruntime-node"],
 	notes: [

@@ -1,4 +1,4 @@
-/** How often the band of `job plan` holds, on each thing that a forecast can rest on. */
+/** Measures the coverage of the accuracy range that `job plan` forecasts, for each basis of a forecast. */
 import { readFile } from "node:fs/promises";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import {
@@ -29,14 +29,14 @@ const MAX_ROWS = 2500;
 
 export const forecastBench: Bench<Options> = {
 	name: "forecast",
-	summary: "how often the band of an accuracy forecast holds",
+	summary: "coverage of accuracy forecasts",
 	options: {
 		jobs: {
-			description: "files of configs/jobs, with commas between",
+			description: "comma-separated files in configs/jobs",
 			default: "breast-cancer,digits-8x8,spambase,letter-recognition,spambase-boosted-trees",
 		},
-		epsilons: { description: "that each job is forecast at", default: [1, 4] },
-		runs: { description: "that each forecast is held against", default: [10] },
+		epsilons: { description: "epsilons at which each job is forecast", default: [1, 4] },
+		runs: { description: "runs that each forecast is compared with", default: [10] },
 		seed: { description: "of the division of each set", default: [1] },
 	},
 	libraries: [],

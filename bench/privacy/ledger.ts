@@ -1,4 +1,4 @@
-/** What a long history of charges costs a node: its start, the audit of its budgets, and disk. */
+/** Measures start-up, budget audit and disk use after a long history of charges. */
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -33,14 +33,17 @@ const NOISES = 100;
 
 export const ledger: Bench<Options> = {
 	name: "ledger",
-	summary: "a daemon's start and the audit of its budgets after many charges",
+	summary: "daemon start-up and budget audit after many charges",
 	options: {
 		charges: { description: "charges in the journal", default: [0, 10_000, 100_000] },
-		jobs: { description: "completed training jobs whose rounds they paid for; 0: questions", default: [0] },
+		jobs: {
+			description: "completed training jobs that the charges paid for; 0 charges queries instead",
+			default: [0],
+		},
 	},
 	libraries: ["level"],
 	notes: [
-		"Charges are those of questions to one node's own records, or of rounds: each is charged to both parts of the data set, made final, and recorded as executed.",
+		"Charges are for local queries or for rounds. Each is charged to both the training and test sets, finalized, and recorded as executed.",
 		"Jobs are trained by three daemons for two rounds; those that follow are written as copies of the second one.",
 		"A real daemon then starts on that directory for the second time: CPU seconds of all its threads until its admin RPC answers, and from there to the audit's answer.",
 	],

@@ -1,4 +1,4 @@
-/** What the robustness experiments must show, and what must fail in them. */
+/** The acceptance criteria of the robustness experiments, including the controls that must fail. */
 import { CLEAR_RULES } from "../../src/techniques/training/robustness/robustnessChoice.ts";
 import type { AttackName } from "../../testnet/attacks/vectorAttacks.ts";
 import type { DefenceName } from "./defences.ts";

@@ -1,4 +1,4 @@
-/** The ways to aggregate that the experiments compare. */
+/** The aggregation rules that the experiments compare. */
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import {

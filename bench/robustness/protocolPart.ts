@@ -1,6 +1,6 @@
 /**
- * The acceptance's attacks through real sessions: what input validation makes of every
- * round, held against the same rule in the clear.
+ * Runs the acceptance attacks through real sessions, and compares each round's input validation with the same
+ * rule in plaintext.
  */
 import { parameterCount } from "../../src/learning/model.ts";
 import { nextNormBound } from "../../src/techniques/training/robustness/runningBound.ts";

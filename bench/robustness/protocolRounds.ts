@@ -1,6 +1,6 @@
 /**
- * Rounds whose vectors are summed by real sessions: every message as between
- * nodes, in one process; and beside each the same rule worked out in the clear, from everybody's vector.
+ * Aggregates rounds with real sessions in one process, and computes the same rule in plaintext for
+ * comparison.
  */
 
 import { centredResidue } from "../../crypto/masking/signProjection.ts";

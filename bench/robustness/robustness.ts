@@ -1,6 +1,6 @@
 /**
- * Attacks against ways to aggregate: accuracy over several seeds, and whether what must hold does
- * (acceptance), each with an attack that must succeed where nothing is done about it.
+ * Measures accuracy under Byzantine attacks over several seeds, and checks the acceptance criteria. Each has
+ * a control attack that must succeed without a defense.
  */
 import type { Bench, Table } from "../bench.ts";
 import { type Part, type PartName, parts, type Requirement } from "./acceptance.ts";
@@ -132,14 +132,14 @@ function judged(requirement: Requirement, results: Results, clean: number) {
 
 export const robustness: Bench<{ part: string; seeds: readonly number[]; quick: string }> = {
 	name: "robustness",
-	summary: "attacks against ways to aggregate, and their acceptance; exit code 1 when a line of it fails",
+	summary: "accuracy of aggregation rules under Byzantine attacks",
 	options: {
 		part: {
 			description: `which experiments: ${[...Object.keys(parts), PROTOCOL, SHARES].join(", ")}, or all`,
 			default: "all",
 			choices: ["all", ...Object.keys(parts), PROTOCOL, SHARES],
 		},
-		seeds: { description: "how many deals of the records, from seed 1", default: [5] },
+		seeds: { description: "number of data partitions, from seed 1", default: [5] },
 		quick: {
 			description: "yes: three rounds of one seed, to see that it runs; nothing is accepted or refused",
 			default: "no",

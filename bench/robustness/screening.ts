@@ -1,4 +1,4 @@
-/** What robustness adds to a secure aggregation: whole cohorts of real sessions in one process. */
+/** Measures the overhead of input validation in secure aggregation, with real sessions in one process. */
 import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { ValidationRules } from "../../protocols/aggregation/configuration/validationRules.ts";
@@ -19,7 +19,7 @@ const attackersOf = (members: number) => Math.max(1, Math.floor((members - 2) / 
 
 export const screening: Bench<Options> = {
 	name: "screening",
-	summary: "CPU and bytes that robustness adds to one secure aggregation: plain and norm_bound",
+	summary: "CPU and traffic that input validation adds to secure aggregation",
 	options: {
 		participants: { description: "cohort sizes, 5 to 101", default: [10, 25, 50] },
 		parameters: { description: "coordinates of the vector", default: [10_000, 100_000] },

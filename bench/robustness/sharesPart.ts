@@ -1,4 +1,4 @@
-/** What a round costs whose rule is computed on shares, beside the mean of the same updates: both by the same parties. */
+/** Measures a round of robust aggregation under MPC, compared with the mean of the same updates. */
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { Circuit } from "../../src/techniques/mpc/circuit.ts";
 import { CircuitBuilder } from "../../src/techniques/mpc/circuitBuilder.ts";

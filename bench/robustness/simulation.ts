@@ -1,4 +1,7 @@
-/** A federation with attackers in one process: momentum at every site, an attack, a defence, one common step. */
+/**
+ * Simulates a federation with attackers in one process: client momentum, an attack, a defense, and a global
+ * step.
+ */
 import { type Dataset, gather } from "../../src/data/dataset.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { initialParameters, parameterCount } from "../../src/learning/model.ts";

@@ -1,4 +1,4 @@
-/** The learning problems of the robustness experiments: records dealt unevenly to sites, and a test part. */
+/** The learning tasks of the robustness experiments: non-IID partitions and a test set. */
 import { fileURLToPath } from "node:url";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";

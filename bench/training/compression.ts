@@ -1,4 +1,4 @@
-/** What compression saves and costs: bytes of a round beside the accuracy that is reached, by setting of the job-file key. */
+/** Measures traffic per round and accuracy for each compression setting. */
 import { packedSize } from "../../crypto/masking/ringPacking.ts";
 import {
 	checkJobSpec,
@@ -138,14 +138,14 @@ async function accuracies(task: Task, seeds: number): Promise<Table["rows"]> {
 
 export const compression: Bench<{ data: string; seeds: readonly number[] }> = {
 	name: "compression",
-	summary: "bytes of a round and accuracy by setting of compression",
+	summary: "traffic and accuracy for each compression setting",
 	options: {
 		data: {
 			description: "one task, or all but the large ones, which take some minutes each",
 			default: "all",
 			choices: ["all", ...Object.keys(tasks)],
 		},
-		seeds: { description: "random deals of the records", default: [3] },
+		seeds: { description: "number of random data partitions", default: [3] },
 	},
 	libraries: ["onnxruntime-node"],
 	notes: [

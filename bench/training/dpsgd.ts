@@ -1,4 +1,4 @@
-/** Training steps with and without privacy, of both backends and of PyTorch and Opacus where the machine has them. */
+/** Measures SGD and DP-SGD steps on both backends, and on PyTorch and Opacus if they are installed. */
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -40,7 +40,7 @@ const run = promisify(execFile);
 
 export const dpsgd: Bench<Options> = {
 	name: "dpsgd",
-	summary: "one training step, plain and private, noise and update of the parameters included",
+	summary: "time and memory of SGD and DP-SGD steps",
 	options: {
 		models: {
 			description: "both, dense or convolutional",

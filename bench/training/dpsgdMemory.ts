@@ -1,6 +1,6 @@
 /**
- * A process of its own for the memory of one kind of step: MODEL BACKEND KIND BATCH STEPS. Prints, as
- * JSON, the resident megabytes (10^6 bytes) before the first step and the most there ever were.
+ * Measures the memory of one kind of step in a fresh process: MODEL BACKEND KIND BATCH STEPS. Prints JSON
+ * with the resident megabytes (10^6 bytes) before the first step and at the peak.
  */
 import type { BackendName } from "../../src/learning/trainer.ts";
 import { type ModelName, prepareSteps, type StepKind } from "./dpsgdStep.ts";

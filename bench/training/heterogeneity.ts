@@ -1,6 +1,6 @@
 /**
- * What uneven data costs each way of training, and what models of the sites' own gain: shipped data
- * sets dealt to sites by Dirichlet(alpha), every optimizer and every personalization, mean and worst site.
+ * Compares optimizers and personalization methods on non-IID data, partitioned with Dirichlet(alpha). Reports
+ * the mean and the worst participant.
  */
 import { createWorkerPool } from "../../node/workers/workerPool.ts";
 import type { Bench, Table } from "../bench.ts";
@@ -42,21 +42,21 @@ export const heterogeneity: Bench<{
 	threads: readonly number[];
 }> = {
 	name: "heterogeneity",
-	summary: "accuracy of every optimizer and personalization over unevenly dealt data, mean and worst site",
+	summary: "accuracy of optimizers and personalization methods on non-IID data",
 	options: {
-		data: { description: "a shipped set", default: "digits-8x8", choices: SETS },
+		data: { description: "a bundled dataset", default: "digits-8x8", choices: SETS },
 		privacy: {
-			description: "none; noise in shares for records; or each site's own noise",
+			description: "no noise, distributed noise, or local noise",
 			default: "none",
 			choices: Object.keys(MODES),
 		},
-		methods: { description: "names with commas between, or all", default: "all" },
+		methods: { description: "comma-separated names, or all", default: "all" },
 		alpha: { description: "concentrations of the Dirichlet distribution", default: [0.1, 0.3, 1] },
-		sites: { description: "how many", default: [10] },
-		records: { description: "of the set, at most", default: [4000] },
-		rounds: { description: "of each training", default: [30] },
+		sites: { description: "number of participants", default: [10] },
+		records: { description: "maximum number of records", default: [4000] },
+		rounds: { description: "rounds per training", default: [30] },
 		epsilon: { description: "with privacy, at delta 1e-6", default: [8] },
-		seeds: { description: "deals of the records", default: [3] },
+		seeds: { description: "number of data partitions", default: [3] },
 		threads: { description: "worker threads", default: [2] },
 	},
 	libraries: ["onnxruntime-node"],

@@ -1,4 +1,4 @@
-/** The ways to train that the heterogeneity benchmark compares, as the job files that ask for them. */
+/** The methods that the heterogeneity benchmark compares, as job specifications. */
 import {
 	checkJobSpec,
 	type ResolvedJobSpec,

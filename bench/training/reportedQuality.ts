@@ -52,7 +52,7 @@ interface Outcome {
 
 export const reportedQuality: Bench<Options> = {
 	name: "reported-quality",
-	summary: "how often a model's reported 95 % interval covers its true held-out accuracy",
+	summary: "coverage of a model's reported 95% accuracy interval",
 	options: {
 		runs: { description: "trainings of each kind, with the seeds 1 to this", default: [100] },
 		records: { description: "of all organizations together; a fifth is held out", default: [800] },

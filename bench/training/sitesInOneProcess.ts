@@ -1,4 +1,4 @@
-/** Shipped data sets dealt to simulated sites, and the accuracy that a job reaches on them. */
+/** Partitions bundled datasets among simulated participants, and measures the accuracy that a job reaches. */
 
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { trainNetwork } from "../../src/analysis/simulation/networks.ts";

@@ -1,4 +1,7 @@
-/** Steps of PyTorch models with each record's gradient clipped, by the Python package, Opacus and torch.func, beside plain ones. */
+/**
+ * Measures per-example gradient clipping for PyTorch models with the Python package, Opacus and torch.func,
+ * compared with plain steps.
+ */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -38,7 +41,7 @@ const REPORT_BYTES = 16 * 1024 * 1024;
 
 export const trainers: Bench<Options> = {
 	name: "trainers",
-	summary: "one step of PyTorch models, each record's gradient clipped, beside a plain step",
+	summary: "overhead of per-example clipping in PyTorch trainers",
 	options: {
 		models: { description: "all, or one of them", default: "all", choices: ["all", ...MODELS] },
 		python: {

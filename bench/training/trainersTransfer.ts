@@ -1,4 +1,4 @@
-/** A model's parameters on their way to a trainer's process and a sum back, over the socket where trainers attach. */
+/** Measures sending parameters to a trainer process and receiving a sum, over the trainer socket. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";

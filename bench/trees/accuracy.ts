@@ -1,4 +1,7 @@
-/** Models for tables beside XGBoost, interpret, and the private regressions and perceptrons, on the same records. */
+/**
+ * Compares tree models with XGBoost, interpret, and differentially private regressions and perceptrons on the
+ * same records.
+ */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
@@ -35,10 +38,10 @@ const SAMPLING_RATE = 0.25;
 
 export const treeAccuracy: Bench<Options> = {
 	name: "trees",
-	summary: "accuracy and cost of models for tables, beside XGBoost, interpret and private networks",
+	summary: "accuracy and cost of tree models, compared with XGBoost, interpret and neural networks",
 	options: {
 		tables: {
-			description: "with commas between",
+			description: "comma-separated datasets",
 			default: "breast-cancer,digits-8x8,spambase,letter-recognition,readmissions,loans",
 		},
 		epsilons: { description: "0 for no privacy", default: [0, 1, 2] },

@@ -1,4 +1,4 @@
-/** A job for tables on a file that is read in passes, as a node's thread for it does. */
+/** Measures a tree job on a streamed file. */
 import { execFileSync } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -32,7 +32,7 @@ export const treePasses: Bench<{
 	rounds: readonly number[];
 }> = {
 	name: "tree-passes",
-	summary: "time and memory of models for tables on records that are read in passes",
+	summary: "time and memory of tree models on streamed data",
 	options: {
 		rows: { description: "records in the file", default: [10_000_000] },
 		rate: { description: "privacy.samplingRate", default: [0.01] },

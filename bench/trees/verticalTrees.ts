@@ -1,4 +1,7 @@
-/** Accuracy of vertical trees, beside the label holder alone, split logistic regression and XGBoost. */
+/**
+ * Compares the accuracy of vertical boosted trees with the label holder alone, split logistic regression and
+ * XGBoost.
+ */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { randomBytes } from "../../crypto/primitives/random.ts";
@@ -30,7 +33,7 @@ const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
 
 export const verticalTrees: Bench<Options> = {
 	name: "vertical-trees",
-	summary: "accuracy of boosted trees over columns at three organizations",
+	summary: "accuracy of vertical boosted trees among three organizations",
 	options: {
 		table: { description: "shipped or generated", default: "all", choices: ["all", ...TABLES] },
 		epsilon: { description: "at delta 1e-5", default: [1, 2, 8] },

@@ -1,4 +1,4 @@
-/** Tables whose columns are dealt in turn to three organizations. */
+/** Tables whose columns are assigned round-robin to three organizations. */
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { type Dataset, gather } from "../../src/data/dataset.ts";

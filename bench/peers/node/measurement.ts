@@ -1,4 +1,4 @@
-/** How a script of this folder talks to the benchmark, which runs each in a sandbox. */
+/** The protocol between the sandboxed scripts in this folder and the benchmark that runs them. */
 import { networkInterfaces } from "node:os";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Bench, OptionValue } from "../../bench.ts";

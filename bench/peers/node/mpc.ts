@@ -1,4 +1,7 @@
-/** CPU of a party in a whole session with every check: two share a vector each, all multiply them and add up. */
+/**
+ * Measures one party's CPU time for an inner product under MPC, with all checks. Two parties each contribute
+ * a vector.
+ */
 import assert from "node:assert/strict";
 import { FIELDS } from "../../../crypto/mpc/fields/field.ts";
 import { thresholdAmong } from "../../../crypto/mpc/fields/setKeys.ts";

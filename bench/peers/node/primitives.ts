@@ -1,4 +1,7 @@
-/** What the machine's primitives cost at best, on one core. Leaves bare Node processes running, for their memory. */
+/**
+ * Measures the machine's primitives on one core. Leaves bare Node.js processes running, so that their memory
+ * can be read.
+ */
 import { spawn, spawnSync } from "node:child_process";
 import { createCipheriv, diffieHellman, generateKeyPairSync, randomBytes } from "node:crypto";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-/** One kind of work that Althing and its peers all do, and the rows that it gives. */
+/** The interface of one workload that Althing and the other systems all run. */
 import type { Environment } from "../installation.ts";
 import type { Primitives } from "../limits.ts";
 import type { Runner } from "../runner.ts";

@@ -1,4 +1,4 @@
-/** Work that needs no daemon: training steps, accounting, products of shares, set intersection. */
+/** Workloads without a daemon: training steps, privacy accounting, MPC multiplication and PSI. */
 import { calibrateNoiseMultiplier } from "../../../src/privacy/accounting/calibration.ts";
 import { amount } from "../../results/results.ts";
 import { CLIPPING_NORM, NOISE_MULTIPLIER } from "../../training/dpsgdStep.ts";

@@ -1,4 +1,4 @@
-/** The testnet's jobs as the peers get them, and the check of what Althing's nodes trained. */
+/** Exports the testnet's jobs for the other systems, and checks the model that Althing's nodes trained. */
 import { globSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";

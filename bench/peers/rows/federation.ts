@@ -1,4 +1,7 @@
-/** Five organizations train together. One clock and one look at /proc, both outside, measure every system. */
+/**
+ * Federated training among five organizations. Every system is measured externally, with the same clock and
+ * /proc.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { builtProgram } from "../../../scripts/builtPackage.ts";
 import { MIN_ROUNDS_FOR_SCRIPT } from "../../../testnet/scenario.ts";

@@ -1,4 +1,4 @@
-/** One secure sum without a network, beside Flower's SecAgg+. */
+/** Secure aggregation without a network, compared with Flower's SecAgg+. */
 
 import { amount } from "../../results/results.ts";
 import { CORES, maskingSeconds, unmaskingSeconds } from "../limits.ts";
