@@ -97,9 +97,8 @@ it("sees every draw of noise: samplers are called by mechanisms alone", () => {
 		/sampleExactGaussian\(|fillDiscreteLaplace\(|addNoiseOnGrid\(|new ExactSelection|[sS]ampler\.fill\(|Gaussian\(\w+\)\.fill\(/;
 	const unrecorded = globSync("{src,node,protocols}/**/*.ts").filter((file) => {
 		const source = readFileSync(file, "utf8");
-		return (
-			!file.startsWith("src/privacy/samplers/") && draws.test(source) && !source.includes("runMechanism")
-		);
+		const isSampler = file.startsWith("src/privacy/samplers/") || file === "src/privacy/bulkEncoding.ts";
+		return !isSampler && draws.test(source) && !source.includes("runMechanism");
 	});
 	// harness/hiddenMechanisms.ts declares these two.
 	expect(unrecorded.sort()).toEqual([

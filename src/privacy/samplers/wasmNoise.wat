@@ -1,8 +1,8 @@
-;; The inner loops of bulk noise, on blocks of at most 16384 values in linear memory: 64 kB of words
-;; a block, the most that the system's generator makes in one request, and 352 kB in all, which
-;; stay in the second level of cache. What the numbers mean, and why the result is exact, is told
-;; in tableGaussian.ts and bulkEncoding.ts. `npm run wasm` writes these instructions as bytes to
-;; wasmNoiseBytes.ts. Constants are locals because the compiler would make them anew in every turn.
+;; The inner loops of the bulk Gaussian sampler, on blocks of at most 16384 values. A block needs
+;; 64 kB of random words, the most that the system generator returns per request, and 352 kB in total,
+;; which fits the L2 cache. See tableGaussian.ts and ../bulkEncoding.ts for the algorithm and its proof.
+;; `npm run wasm` assembles this file into wasmNoiseBytes.ts. Constants are kept in locals, because
+;; the compiler would otherwise rebuild them in every iteration.
 ;;
 ;; Memory, in bytes:
 ;;            0  table   4096 x { threshold: u32, reach: u32 }, one entry a column
@@ -38,7 +38,7 @@
     (loop $four
       (local.set $word (v128.load offset=32768 (local.get $at)))
       (local.set $column (i32x4.shr_u (local.get $word) (i32.const 20)))
-      ;; Gather the four entries, then part thresholds from reaches. Reading a word again is faster than
+      ;; Gather the four entries, then separate thresholds from reaches. Reading a word again is faster than
       ;; taking it out of a vector.
       (local.set $entries01
         (v128.load64_lane 1
@@ -56,7 +56,7 @@
       (local.set $reach
         (i8x16.shuffle 4 5 6 7 12 13 14 15 20 21 22 23 28 29 30 31
           (local.get $entries01) (local.get $entries23)))
-      ;; A threshold lies within its column, so the difference is small, and its sign tells.
+      ;; A threshold is within its column, so the difference is small and its sign decides.
       (local.set $beyond (i32x4.sub (local.get $word) (local.get $threshold)))
       (local.set $isOwn (i32x4.shr_s (local.get $beyond) (i32.const 31)))
       (local.set $cell
@@ -93,8 +93,8 @@
   ;; rounded up to a multiple of 4. Returns 1 when every one of these values is finite, 0 when not.
   ;;
   ;; Rounding is to nearest with halves upwards, as Math.round does it: floor(v) + (v - floor(v) >= 1/2),
-  ;; every operation exact. `bound` is an integer below 2^31, so it is all one whether the clamping comes
-  ;; before or after. An integer of that size plus 1.5 2^52 has it, in two's complement, as its low 32 bits.
+  ;; every operation exact. `bound` is an integer below 2^31, so clamping and rounding
+  ;; commute. An integer of that size plus 1.5 2^52 has it, in two's complement, as its low 32 bits.
   (func (export "encode") (param $count i32) (param $scale f64) (param $bound f64) (param $mask i32) (result i32)
     (local $noiseAt i32) (local $valuesAt i32) (local $end i32)
     (local $scales v128) (local $most v128) (local $least v128) (local $masks v128)

@@ -48,7 +48,9 @@ describe("an allocation", () => {
 	});
 
 	it("refuses plans that are none", () => {
-		expect(() => allocate({ ...TARGET, phases: [], strategy: { kind: "uniform" } })).toThrowError(/no phase/);
+		expect(() => allocate({ ...TARGET, phases: [], strategy: { kind: "uniform" } })).toThrowError(
+			/at least one phase is required/,
+		);
 		const bad = [phase({ rounds: 0 })];
 		expect(() => allocate({ ...TARGET, phases: bad, strategy: { kind: "uniform" } })).toThrowError(
 			/0 rounds/,

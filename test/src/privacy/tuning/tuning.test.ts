@@ -91,7 +91,7 @@ describe("the number of trials", () => {
 	it("is refused for laws that do not exist or are not drawn here", () => {
 		expect(() => trialCount({ meanTrials: 1, shape: 1 })).toThrowError(/mean/);
 		expect(() => trialCount({ meanTrials: 3, shape: -1 })).toThrowError(/shape/);
-		expect(() => trialCount({ meanTrials: 3, shape: 2 })).toThrowError(/shapes up to 1/);
+		expect(() => trialCount({ meanTrials: 3, shape: 2 })).toThrowError(/must be at most 1, not 2/);
 	});
 });
 

@@ -124,7 +124,7 @@ describe("a training plan", () => {
 			/Use linear|classes/,
 		);
 		expect(() => planTraining(job, { ...WHO, minimumSurvivors: 1, corruption: 1 })).toThrowError(
-			/no noise can be counted on/,
+			/no honest noise is guaranteed/,
 		);
 	});
 });
