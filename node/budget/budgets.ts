@@ -360,7 +360,7 @@ export class Budgets {
 	/** Runs the tight accountant on a job's charges at a delta, including charges made in the meantime. */
 	async settleJob(dataset: string, jobId: string, delta: number, promisedEpsilon?: number): Promise<void> {
 		for (;;) {
-			const questions = this.ledger.jobQuestions(dataset, jobId, delta, promisedEpsilon);
+			const questions = this.ledger.jobQueries(dataset, jobId, delta, promisedEpsilon);
 			if (questions.length === 0) return;
 			await this.answers(questions, jobId);
 		}

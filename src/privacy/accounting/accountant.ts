@@ -104,7 +104,7 @@ function tightDelta(
 }
 
 /** One query, for epsilon or for delta, in the form that each accountant needs. */
-interface Question {
+interface Query {
 	/** The trivial upper bound. */
 	readonly most: number;
 	readonly optimal: (repeated: RepeatedGuarantee) => number;
@@ -119,14 +119,14 @@ interface Upper {
 	readonly method: string;
 }
 
-function bestOf(event: PrivacyEvent, adjacency: Adjacency, question: Question): Bounds {
+function bestOf(event: PrivacyEvent, adjacency: Adjacency, query: Query): Bounds {
 	const parts = leavesOf(event, 1);
 	const repeated = asRepeatedPure(parts, adjacency);
 	if (repeated !== undefined) {
-		const exact = question.optimal(repeated);
+		const exact = query.optimal(repeated);
 		return {
 			lower: exact * (1 - OPTIMAL_ROUNDING),
-			upper: Math.min(question.most, exact * (1 + OPTIMAL_ROUNDING)),
+			upper: Math.min(query.most, exact * (1 + OPTIMAL_ROUNDING)),
 			method: "optimal",
 		};
 	}
@@ -139,23 +139,23 @@ function bestOf(event: PrivacyEvent, adjacency: Adjacency, question: Question): 
 	const tight = composed(...tightParts);
 	const others = composed(...otherParts);
 	// The tight parts alone give a lower bound for the whole event.
-	const { lower, upper } = question.tight(tight);
+	const { lower, upper } = query.tight(tight);
 	if (otherParts.length === 0 && upper <= CLOSE * lower) return { lower, upper, method: "pld" };
 	const candidates: Upper[] = [];
-	const whole = ifSupported(() => question.renyi(event));
+	const whole = ifSupported(() => query.renyi(event));
 	if (whole !== undefined) candidates.push(whole);
 	if (otherParts.length === 0) candidates.push({ upper, method: "pld" });
 	else if (hasDominatingPair(event, adjacency)) {
-		candidates.push({ upper: question.tight(event).upper, method: "pld" });
+		candidates.push({ upper: query.tight(event).upper, method: "pld" });
 	}
 	if (tightParts.length > 0 && otherParts.length > 0) {
-		const uppers = ifSupported(() => question.split(tight, others)) ?? [];
+		const uppers = ifSupported(() => query.split(tight, others)) ?? [];
 		candidates.push(...uppers.map((one) => ({ upper: one, method: "pld+rdp" })));
 	}
 	// Some part is unsupported. The RDP accountant throws an error that names it.
-	if (candidates.length === 0) candidates.push(question.renyi(others));
+	if (candidates.length === 0) candidates.push(query.renyi(others));
 	const best = candidates.reduce((least, one) => (one.upper < least.upper ? one : least));
-	return { lower, upper: Math.min(best.upper, question.most), method: best.method };
+	return { lower, upper: Math.min(best.upper, query.most), method: best.method };
 }
 
 /** Returns the accountant's result, or undefined if it does not support the event. */

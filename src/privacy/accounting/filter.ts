@@ -201,7 +201,7 @@ function centerFor(epsilon: number, logInverseDelta: number): number {
  * runs that exhaust the limits.
  */
 function peakedWeights(center: number): Float64Array {
-	return normalised(
+	return normalized(
 		Float64Array.from(RDP_ORDERS, (order, i) => {
 			const b = order - 1;
 			const distance = Math.log(b / center) / (b < center ? WIDTH_BELOW : WIDTH_ABOVE);
@@ -217,7 +217,7 @@ function peakedWeights(center: number): Float64Array {
  * high.
  */
 function broadWeights(center: number): Float64Array {
-	return normalised(
+	return normalized(
 		peakedWeights(center).map((weight, i) => {
 			const b = RDP_ORDERS[i]! - 1;
 			return b < center ? weight : weight + (spacingAt(i) * BROAD_WEIGHT) / b;
@@ -231,7 +231,7 @@ function spacingAt(i: number): number {
 	return Math.log(((RDP_ORDERS[i + 1] ?? order * 1.25) - 1) / (order - 1));
 }
 
-function normalised(weights: Float64Array): Float64Array {
+function normalized(weights: Float64Array): Float64Array {
 	const total = weights.reduce((sum, weight) => sum + weight, 0);
 	return weights.map((weight) => weight / total);
 }

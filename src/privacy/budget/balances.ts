@@ -121,15 +121,15 @@ export class Balances {
 			const epsilon = largest(losses.map((loss) => adaptiveEpsilon(loss, fitted, filterWeights)));
 			return { epsilon, method: "rdp-filter" };
 		}
-		const questions = this.questions(account, limits.delta);
+		const queries = this.queries(account, limits.delta);
 		return losses
-			.map((loss, i) => this.planned(plannedEpsilon(loss, limits.delta), questions[i]))
+			.map((loss, i) => this.planned(plannedEpsilon(loss, limits.delta), queries[i]))
 			.reduce((a, b) => (b.epsilon > a.epsilon ? b : a), { epsilon: 0, method: "rdp" });
 	}
 
 	/** Returns the smaller of an RDP bound and the tight accountant's cached result, if there is one. */
-	planned(rdp: number, question: TightQuestion | undefined): Stated {
-		const tight = question === undefined ? undefined : this.tight.known(question);
+	planned(rdp: number, query: TightQuestion | undefined): Stated {
+		const tight = query === undefined ? undefined : this.tight.known(query);
 		return tight !== undefined && tight.epsilon < rdp ? tight : { epsilon: rdp, method: "rdp" };
 	}
 
@@ -172,9 +172,9 @@ export class Balances {
 	}
 
 	/** Returns one tight accountant query for each partition of a dataset's or job's current period. */
-	questions(account: Account, delta: number): readonly TightQuestion[] {
+	queries(account: Account, delta: number): readonly TightQuestion[] {
 		const spending = account.period.window.spendingOf(datasetOf(account));
-		return spending === undefined ? [] : questionsOf(spending, delta);
+		return spending === undefined ? [] : queriesOf(spending, delta);
 	}
 
 	/** Returns the unanswered queries of planned accounts whose RDP bound exceeds their limit. */
@@ -184,11 +184,10 @@ export class Balances {
 			.flatMap((account) => {
 				const { epsilon, delta } = account.limits;
 				const losses = account.period.window.branches();
-				return this.questions(account, delta).filter((question, i) => {
+				return this.queries(account, delta).filter((query, i) => {
 					const loss = losses[i];
-					if (loss === undefined || question.delta <= 0 || plannedEpsilon(loss, delta) <= epsilon)
-						return false;
-					return this.tight.known(question) === undefined;
+					if (loss === undefined || query.delta <= 0 || plannedEpsilon(loss, delta) <= epsilon) return false;
+					return this.tight.known(query) === undefined;
 				});
 			});
 	}
@@ -199,10 +198,10 @@ export class Balances {
 	#isTightlyWithin(account: Account, { epsilon, delta }: Limits): boolean {
 		if (account.composition !== "planned") return false;
 		const losses = account.period.window.branches();
-		return this.questions(account, delta).every((question, i) => {
+		return this.queries(account, delta).every((query, i) => {
 			const loss = losses[i];
-			if (loss === undefined || question.delta <= 0) return false;
-			return plannedEpsilon(loss, delta) <= epsilon || this.tight.answer(question).epsilon <= epsilon;
+			if (loss === undefined || query.delta <= 0) return false;
+			return plannedEpsilon(loss, delta) <= epsilon || this.tight.answer(query).epsilon <= epsilon;
 		});
 	}
 
@@ -229,7 +228,7 @@ export class Balances {
 }
 
 /** Returns one tight accountant query for each partition. */
-export function questionsOf(spending: DatasetSpending, delta: number): readonly TightQuestion[] {
+export function queriesOf(spending: DatasetSpending, delta: number): readonly TightQuestion[] {
 	const { parts } = spending;
 	return spending.events.map((event, i) => ({ event, delta: delta - (parts[i]?.slackDelta ?? 0) }));
 }

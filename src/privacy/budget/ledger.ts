@@ -10,7 +10,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Account, isExpired, periodEndsAt } from "./account.ts";
-import { Balances, type Cost, largest, questionsOf, type SupposedCharge } from "./balances.ts";
+import { Balances, type Cost, largest, queriesOf, type SupposedCharge } from "./balances.ts";
 import { type ChangeContext, type ChangeRecord, carryOut, requireAllowed } from "./changes.ts";
 import {
 	type Charge,
@@ -213,13 +213,13 @@ export class BudgetLedger {
 	 * Caches a result of the tight accountant.
 	 * @param answer a proven upper bound
 	 */
-	learn(question: TightQuestion, answer: Stated): void {
-		this.#balances.tight.learn(question, answer);
+	learn(query: TightQuestion, answer: Stated): void {
+		this.#balances.tight.learn(query, answer);
 	}
 
 	/** Returns the result passed to {@link learn}, if it is still cached. */
-	learned(question: TightQuestion): Stated | undefined {
-		return this.#balances.tight.known(question);
+	learned(query: TightQuestion): Stated | undefined {
+		return this.#balances.tight.known(query);
 	}
 
 	/**
@@ -310,10 +310,10 @@ export class BudgetLedger {
 	epsilonIfPlanned(id: string): number {
 		const account = this.#tree.require(id);
 		const { delta } = account.limits;
-		const questions = this.#balances.questions(account, delta);
+		const queries = this.#balances.queries(account, delta);
 		const losses = account.period.window.branches();
 		return largest(
-			losses.map((loss, i) => this.#balances.planned(plannedEpsilon(loss, delta), questions[i]).epsilon),
+			losses.map((loss, i) => this.#balances.planned(plannedEpsilon(loss, delta), queries[i]).epsilon),
 		);
 	}
 
@@ -421,7 +421,7 @@ export class BudgetLedger {
 	 */
 	periodQuestions(id: string): readonly TightQuestion[] {
 		const account = this.#tree.require(id);
-		return this.#balances.questions(account, account.limits.delta);
+		return this.#balances.queries(account, account.limits.delta);
 	}
 
 	/**
@@ -451,10 +451,11 @@ export class BudgetLedger {
 		const sums = counted.flatMap(({ record }) =>
 			this.#tree.sumsOf(record.dataset, record.partition, record.dealing),
 		);
-		const isDealtAnew = new Set(sums.map(({ dealing }) => dealing)).size > 1 || sums.length > counted.length;
+		const hasSeveralSplits =
+			new Set(sums.map(({ dealing }) => dealing)).size > 1 || sums.length > counted.length;
 		return counted.map((charge) => ({
 			charge: viewOf(charge),
-			...(isDealtAnew ? {} : { part: charge.record.partition }),
+			...(hasSeveralSplits ? {} : { part: charge.record.partition }),
 		}));
 	}
 
@@ -471,7 +472,7 @@ export class BudgetLedger {
 	/**
 	 * Returns one job's epsilon for each partition of a dataset, over all periods. A signed job fixes its
 	 * parameters before reading data, so non-adaptive accounting applies. Answering
-	 * {@link BudgetLedger.jobQuestions} first makes the result tight.
+	 * {@link BudgetLedger.jobQueries} first makes the result tight.
 	 * @param filterEpsilon for an adaptive noise schedule, the epsilon of the filter that accounts for the
 	 *   training set
 	 */
@@ -482,9 +483,9 @@ export class BudgetLedger {
 		filterEpsilon?: number,
 	): Readonly<Record<Partition, Stated>> {
 		const spending = this.#spendingOfJob(dataset, jobId);
-		const questions = questionsOf(spending, delta);
+		const queries = queriesOf(spending, delta);
 		const stated = spending.parts.map((loss, i) =>
-			this.#balances.planned(plannedEpsilon(loss, delta), questions[i]),
+			this.#balances.planned(plannedEpsilon(loss, delta), queries[i]),
 		);
 		const nothing = { epsilon: 0, method: "rdp" };
 		// If the split changed during the job, both partitions share one loss.
@@ -498,20 +499,20 @@ export class BudgetLedger {
 	/**
 	 * Returns the unanswered tight accountant queries for {@link BudgetLedger.jobSpent}. Pass the results to
 	 * `learn`.
-	 * @param promisedEpsilon the job's stated epsilon, which enables a faster method for per-round queries
+	 * @param statedEpsilon the job's stated epsilon, which enables a faster method for per-round queries
 	 */
-	jobQuestions(
+	jobQueries(
 		dataset: string,
 		jobId: string,
 		delta: number,
-		promisedEpsilon?: number,
+		statedEpsilon?: number,
 	): readonly TightQuestion[] {
-		const open = questionsOf(this.#spendingOfJob(dataset, jobId), delta).filter(
-			(question) => question.delta > 0 && this.#balances.tight.known(question) === undefined,
+		const open = queriesOf(this.#spendingOfJob(dataset, jobId), delta).filter(
+			(query) => query.delta > 0 && this.#balances.tight.known(query) === undefined,
 		);
-		if (promisedEpsilon === undefined) return open;
+		if (statedEpsilon === undefined) return open;
 		const limits = this.#tree.pathOf(dataset, jobId).map(({ limits }) => limits.epsilon);
-		return open.map((question) => ({ ...question, epsilonLimit: Math.min(promisedEpsilon, ...limits) }));
+		return open.map((query) => ({ ...query, epsilonLimit: Math.min(statedEpsilon, ...limits) }));
 	}
 
 	// --- internals ----------------------------------------------------------------------------

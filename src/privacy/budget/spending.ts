@@ -108,7 +108,7 @@ class Tally {
 	}
 }
 
-interface DealtState {
+interface SplitState {
 	readonly train: TallyState;
 	readonly heldOut: TallyState;
 	readonly envelope: Loss;
@@ -122,18 +122,18 @@ interface DealtState {
  * partition's mechanisms. The other outputs depend only on unchanged data and earlier releases. The dataset's
  * epsilon is the maximum over the two partitions, not the sum.
  */
-class DealtSpending {
+class SplitSpending {
 	readonly #parts: Readonly<Record<Partition, Tally>>;
 	#envelope: LossSum;
 
 	/** @param from the initial state, which is copied; defaults to empty */
-	constructor(from?: DealtState) {
+	constructor(from?: SplitState) {
 		this.#parts = { train: new Tally(from?.train), heldOut: new Tally(from?.heldOut) };
 		this.#envelope = new LossSum(from?.envelope);
 	}
 
 	/** A live view of the state as plain data. */
-	get state(): DealtState {
+	get state(): SplitState {
 		const { train, heldOut } = this.#parts;
 		return { train: train.state, heldOut: heldOut.state, envelope: this.#envelope };
 	}
@@ -166,7 +166,7 @@ class DealtSpending {
 }
 
 export interface SpendingState {
-	readonly dealings: ReadonlyMap<string, DealtState>;
+	readonly dealings: ReadonlyMap<string, SplitState>;
 	readonly sum: Loss | undefined;
 }
 
@@ -178,14 +178,14 @@ const UNNAMED = "";
  * split, a record may have been in both partitions, so the bounds of all splits add up.
  */
 export class DatasetSpending {
-	readonly #dealings: Map<string, DealtSpending>;
+	readonly #dealings: Map<string, SplitSpending>;
 	/** The sum of the splits' envelopes, if there are several. */
 	#sum: LossSum | undefined;
 
 	/** @param from the initial state, which is copied; defaults to empty */
 	constructor(from?: SpendingState) {
 		this.#dealings = new Map(
-			[...(from?.dealings ?? [])].map(([dealing, spent]) => [dealing, new DealtSpending(spent)]),
+			[...(from?.dealings ?? [])].map(([dealing, spent]) => [dealing, new SplitSpending(spent)]),
 		);
 		this.#sum = from?.sum && new LossSum(from.sum);
 	}
@@ -202,7 +202,7 @@ export class DatasetSpending {
 	add(partition: Partition, priced: PricedEvent, dealing = UNNAMED, growth = new LossSum()): void {
 		let dealt = this.#dealings.get(dealing);
 		if (dealt === undefined) {
-			dealt = new DealtSpending();
+			dealt = new SplitSpending();
 			this.#dealings.set(dealing, dealt);
 			if (this.#dealings.size > 1) this.#addUp();
 		}
@@ -236,8 +236,8 @@ export class DatasetSpending {
 		return [composed(...[...this.#dealings.values()].flatMap(({ events }) => events))];
 	}
 
-	get #only(): DealtSpending {
-		const [first = new DealtSpending()] = this.#dealings.values();
+	get #only(): SplitSpending {
+		const [first = new SplitSpending()] = this.#dealings.values();
 		return first;
 	}
 }

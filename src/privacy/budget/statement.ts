@@ -92,22 +92,22 @@ export class TightBounds {
 	readonly #known = new Map<string, Stated>();
 
 	/** Returns the cached upper bound on epsilon, if there is one. */
-	known(question: TightQuestion): Stated | undefined {
-		return this.#known.get(keyOf(question));
+	known(query: TightQuestion): Stated | undefined {
+		return this.#known.get(keyOf(query));
 	}
 
 	/** @param answer a proven upper bound */
-	learn(question: TightQuestion, answer: Stated): void {
+	learn(query: TightQuestion, answer: Stated): void {
 		if (this.#known.size >= MAXIMUM_ANSWERS) this.#known.delete(this.#known.keys().next().value ?? "");
-		this.#known.set(keyOf(question), answer);
+		this.#known.set(keyOf(query), answer);
 	}
 
 	/** Returns the bound, computing it synchronously on a cache miss. */
-	answer(question: TightQuestion): Stated {
-		const known = this.known(question);
+	answer(query: TightQuestion): Stated {
+		const known = this.known(query);
 		if (known !== undefined) return known;
-		const answer = tightAnswer(question);
-		this.learn(question, answer);
+		const answer = tightAnswer(query);
+		this.learn(query, answer);
 		return answer;
 	}
 }

@@ -11,7 +11,7 @@ import { lowTails, SpectralTail } from "./fewFrequencies.ts";
 /** Limits on the cost and accuracy of the computation. */
 export interface Effort {
 	/** The maximum size of the FFT. */
-	readonly mostPoints: number;
+	readonly maxPoints: number;
 	/** The fraction of delta that truncating each tail of the composed loss may cost. */
 	readonly tailShare: number;
 }
@@ -41,7 +41,7 @@ export interface BoundedPart {
 }
 
 /** A query for epsilon at a given delta, or for delta at a given epsilon. */
-export type Question = { readonly delta: number } | { readonly epsilon: number };
+export type Query = { readonly delta: number } | { readonly epsilon: number };
 
 export interface Answer {
 	readonly lower: number;
@@ -57,8 +57,8 @@ export interface Answer {
 export function boundsOnGrid(
 	parts: readonly BoundedPart[],
 	spacing: number,
-	question: Question,
-	{ mostPoints, tailShare }: Effort,
+	query: Query,
+	{ maxPoints, tailShare }: Effort,
 ): Answer | { readonly tooLarge: number } {
 	const copies = parts.reduce((sum, { count }) => sum + count, 0);
 	const offset = parts.reduce((sum, part) => sum + part.count * part.offset, 0);
@@ -81,13 +81,13 @@ export function boundsOnGrid(
 	let epsilonGuess: number;
 	let logDelta: number;
 	let saddle: number;
-	if ("delta" in question) {
-		logDelta = Math.log(question.delta);
+	if ("delta" in query) {
+		logDelta = Math.log(query.delta);
 		const best = leastOverScale((t) => (cumulants.at(t) - logDelta) / t, 1);
 		epsilonGuess = Math.max(0, best.value);
 		saddle = best.t;
 	} else {
-		epsilonGuess = question.epsilon;
+		epsilonGuess = query.epsilon;
 		const best = leastOverScale((t) => cumulants.at(t) - t * epsilonGuess, 1);
 		saddle = best.t;
 		if (best.value < NEVER) {
@@ -102,7 +102,7 @@ export function boundsOnGrid(
 	for (let attempt = 1; ; attempt++) {
 		const answer = ask(epsilonGuess, logDelta, saddle);
 		if ("tooLarge" in answer || attempt === MAX_ATTEMPTS || !(answer.noise > NOISE_SHARE)) return answer;
-		if ("delta" in question) {
+		if ("delta" in query) {
 			if (!(answer.upper < epsilonGuess)) return answer;
 			epsilonGuess = answer.upper;
 		} else {
@@ -143,7 +143,7 @@ export function boundsOnGrid(
 		const lastIndex = Math.ceil((top - offset) / spacing) + 2;
 		let size = 64;
 		while (size < lastIndex - firstIndex + 1) size *= 2;
-		if (size > mostPoints) return { tooLarge: size };
+		if (size > maxPoints) return { tooLarge: size };
 
 		const tilted = (bounded: readonly ComposedPart[], own: Cumulants): Tilted[] =>
 			bounded.map((part, i) => ({ part, tilt, logNorm: tilt === 0 ? 0 : own.ofPart(i, tilt) }));
@@ -179,22 +179,22 @@ export function boundsOnGrid(
 					}
 				: undefined;
 		const sound = Number.isFinite(deltaAt(upper, windowStart));
-		let upperAnswer = "delta" in question ? Number.POSITIVE_INFINITY : 1;
+		let upperAnswer = "delta" in query ? Number.POSITIVE_INFINITY : 1;
 		let lowerAnswer = 0;
-		if (sound && "delta" in question) {
-			const scanned = epsilonAt(upper, question.delta, epsilon) ?? Math.max(0, windowStart);
+		if (sound && "delta" in query) {
+			const scanned = epsilonAt(upper, query.delta, epsilon) ?? Math.max(0, windowStart);
 			upperAnswer =
-				(infinity < question.delta ? Math.min(scanned, Math.max(0, largestLoss)) : scanned) * OUTWARD;
-			if (lower !== undefined) lowerAnswer = (epsilonAt(lower, question.delta, upperAnswer) ?? 0) / OUTWARD;
-		} else if (sound && "epsilon" in question) {
-			upperAnswer = Math.min(1, deltaAt(upper, question.epsilon) * OUTWARD);
-			if (lower !== undefined) lowerAnswer = Math.max(0, deltaAt(lower, question.epsilon) / OUTWARD);
+				(infinity < query.delta ? Math.min(scanned, Math.max(0, largestLoss)) : scanned) * OUTWARD;
+			if (lower !== undefined) lowerAnswer = (epsilonAt(lower, query.delta, upperAnswer) ?? 0) / OUTWARD;
+		} else if (sound && "epsilon" in query) {
+			upperAnswer = Math.min(1, deltaAt(upper, query.epsilon) * OUTWARD);
+			if (lower !== undefined) lowerAnswer = Math.max(0, deltaAt(lower, query.epsilon) / OUTWARD);
 		}
-		if (Number.isNaN(upperAnswer)) upperAnswer = "delta" in question ? Number.POSITIVE_INFINITY : 1;
+		if (Number.isNaN(upperAnswer)) upperAnswer = "delta" in query ? Number.POSITIVE_INFINITY : 1;
 		if (Number.isNaN(lowerAnswer)) lowerAnswer = 0;
 		// Express the rounding allowance as a fraction of delta.
-		const at = "delta" in question ? upperAnswer : question.epsilon;
-		const stake = "delta" in question ? question.delta : upperAnswer;
+		const at = "delta" in query ? upperAnswer : query.epsilon;
+		const stake = "delta" in query ? query.delta : upperAnswer;
 		const noise = (rounding * Math.exp(logScale - tilt * at)) / stake;
 		return { upper: upperAnswer, lower: lowerAnswer, size, noise };
 	}

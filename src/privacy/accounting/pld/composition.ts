@@ -4,10 +4,10 @@
  */
 
 import { sampledLoss } from "../gaussian.ts";
-import { type Answer, type BoundedPart, boundsOnGrid, type Effort, type Question } from "./composedLoss.ts";
+import { type Answer, type BoundedPart, boundsOnGrid, type Effort, type Query } from "./composedLoss.ts";
 import {
 	type Direction,
-	discretised,
+	discretized,
 	type Grid,
 	type GridDistribution,
 	type SampledPair,
@@ -82,18 +82,18 @@ export interface Precision {
 /** Returns the bounds for add/remove adjacency, which are the maxima over both directions. */
 export function composedBounds(
 	pairs: readonly RepeatedStep[],
-	question: Question,
+	query: Query,
 	{ tolerance = TOLERANCE, upperOnly = false }: Precision = {},
 ): PldBounds {
 	const symmetric = pairs.every(({ components }) =>
 		components.every(({ pair, samplingProbability }) => pair.symmetric && samplingProbability === 1),
 	);
-	const removed = directionBounds(pairs, "remove", question, tolerance, 0, tolerance, upperOnly);
+	const removed = directionBounds(pairs, "remove", query, tolerance, 0, tolerance, upperOnly);
 	if (symmetric) return removed;
 	const isTight = removed.upper - removed.lower <= tolerance * removed.upper;
-	if ("delta" in question && isTight && mostAddedLoss(pairs) < removed.lower) return removed;
+	if ("delta" in query && isTight && mostAddedLoss(pairs) < removed.lower) return removed;
 	// Refine the other direction only while it could be the larger one.
-	const added = directionBounds(pairs, "add", question, 4 * tolerance, removed.upper, tolerance, upperOnly);
+	const added = directionBounds(pairs, "add", query, 4 * tolerance, removed.upper, tolerance, upperOnly);
 	return { lower: Math.max(removed.lower, added.lower), upper: Math.max(removed.upper, added.upper) };
 }
 
@@ -116,7 +116,7 @@ export function mostAddedLoss(pairs: readonly RepeatedStep[]): number {
 function directionBounds(
 	pairs: readonly RepeatedStep[],
 	direction: Direction,
-	question: Question,
+	query: Query,
 	firstTolerance: number,
 	irrelevant: number,
 	tolerance: number,
@@ -126,7 +126,7 @@ function directionBounds(
 	const isLong = copies > MANY_STEPS;
 	const tailShare = isLong ? TAIL_SHARE_OF_MANY : TAIL_SHARE;
 	// Callers that need only upper bounds, such as calibration, make many calls in a row.
-	const mostPoints = isLong && !upperOnly ? MAX_POINTS_OF_MANY : MAX_POINTS;
+	const maxPoints = isLong && !upperOnly ? MAX_POINTS_OF_MANY : MAX_POINTS;
 	const scale = firstSpacing(pairs, direction);
 	// The gap grows with the square of the spacing.
 	let spacing = scale.spacing * Math.sqrt(firstTolerance / TOLERANCE);
@@ -134,12 +134,12 @@ function directionBounds(
 		MAX_POINTS,
 		(NORMAL_SPAN * scale.spacing * Math.sqrt(copies)) / FIRST_SPACING / spacing,
 	);
-	let best: PldBounds = { lower: 0, upper: "delta" in question ? Number.POSITIVE_INFINITY : 1 };
+	let best: PldBounds = { lower: 0, upper: "delta" in query ? Number.POSITIVE_INFINITY : 1 };
 	for (let round = 0; round < MAX_REFINEMENTS; round++) {
 		const density = NODE_DENSITY * Math.max(1, scale.spacing / spacing);
-		const points = round === 0 ? Math.max(FIRST_POINTS, normalPoints) : mostPoints;
-		const grid = { spacing, density, centres: scale.centres };
-		const answer = onGrid(pairs, direction, grid, question, { mostPoints: points, tailShare });
+		const points = round === 0 ? Math.max(FIRST_POINTS, normalPoints) : maxPoints;
+		const grid = { spacing, density, centers: scale.centers };
+		const answer = onGrid(pairs, direction, grid, query, { maxPoints: points, tailShare });
 		if ("tooLarge" in answer) {
 			spacing *= answer.tooLarge / (round === 0 ? FIRST_POINTS : points);
 			continue;
@@ -153,7 +153,7 @@ function directionBounds(
 		if (upperOnly && best.lower === 0) {
 			// After halving the spacing, the remaining error is a third of the last change.
 			if (round > 0 && before - best.upper <= tolerance * best.upper) break;
-			if (2 * answer.size > mostPoints) break;
+			if (2 * answer.size > maxPoints) break;
 			spacing *= 0.5;
 			continue;
 		}
@@ -164,7 +164,7 @@ function directionBounds(
 		const factor = Math.max(
 			Number.isFinite(wish) ? wish : 0,
 			best.lower > 0 ? 1 / 64 : 1 / 8,
-			answer.size / mostPoints,
+			answer.size / maxPoints,
 		);
 		if (factor > 0.95) break;
 		spacing *= factor;
@@ -175,20 +175,20 @@ function directionBounds(
 function onGrid(
 	pairs: readonly RepeatedStep[],
 	direction: Direction,
-	wanted: { readonly spacing: number; readonly density: number; readonly centres: readonly number[] },
-	question: Question,
+	wanted: { readonly spacing: number; readonly density: number; readonly centers: readonly number[] },
+	query: Query,
 	effort: Effort,
 ): Answer | { readonly tooLarge: number } {
-	const { density, centres } = wanted;
+	const { density, centers } = wanted;
 	const spacing = latticeSpacing(pairs, wanted.spacing);
 	const copies = pairs.reduce((sum, { count }) => sum + count, 0);
 	// When epsilon is given, delta is not yet known, so truncate far out in the tails.
-	const logDelta = "delta" in question ? Math.log(question.delta) : -70;
+	const logDelta = "delta" in query ? Math.log(query.delta) : -70;
 	const logTail = logDelta + Math.log(effort.tailShare) - Math.log(copies);
 	const parts = pairs.map(({ components, count }, i): BoundedPart => {
 		const offset = components.length === 1 ? gridOffset(components[0]!, direction, spacing) : 0;
-		const grid: Grid = { spacing, offset, density, centre: centres[i]! };
-		const each = components.map((component) => discretised(component, direction, grid, logTail));
+		const grid: Grid = { spacing, offset, density, center: centers[i]! };
+		const each = components.map((component) => discretized(component, direction, grid, logTail));
 		const weights = components.map(({ weight }) => weight);
 		return {
 			upper: mixed(
@@ -203,7 +203,7 @@ function onGrid(
 			count,
 		};
 	});
-	return boundsOnGrid(parts, spacing, question, effort);
+	return boundsOnGrid(parts, spacing, query, effort);
 }
 
 /** Returns the weighted sum of distributions on one grid. An index may occur more than once. */
@@ -252,17 +252,17 @@ function gridOffset(
 export function firstSpacing(
 	pairs: readonly RepeatedStep[],
 	direction: Direction,
-): { readonly spacing: number; readonly centres: readonly number[] } {
+): { readonly spacing: number; readonly centers: readonly number[] } {
 	let variance = 0;
 	let copies = 0;
-	const centres: number[] = [];
+	const centers: number[] = [];
 	for (const part of pairs) {
 		const moments = lossMoments(part, direction);
-		centres.push(moments.mean);
+		centers.push(moments.mean);
 		variance += part.count * moments.variance;
 		copies += part.count;
 	}
-	return { spacing: FIRST_SPACING * Math.sqrt(variance / copies), centres };
+	return { spacing: FIRST_SPACING * Math.sqrt(variance / copies), centers };
 }
 
 function lossMoments({ components }: RepeatedStep, direction: Direction): { mean: number; variance: number } {

@@ -34,7 +34,7 @@ export interface Grid {
 	 */
 	readonly density: number;
 	/** The loss around which the nodes are dense. */
-	readonly centre: number;
+	readonly center: number;
 }
 
 /** P-masses on grid nodes. In a lower bound, they may sum with `infinity` to less than 1. */
@@ -46,7 +46,7 @@ export interface GridDistribution {
 	readonly infinity: number;
 }
 
-export interface DiscretisedPair {
+export interface DiscretizedPair {
 	readonly upper: GridDistribution;
 	readonly lower: GridDistribution;
 }
@@ -63,17 +63,17 @@ const ON_NODE = 1e-9;
  * @param logTail the logarithm of the P-mass that may be truncated at each end. The upper bound moves it to a
  *   higher loss, and the lower bound drops it.
  */
-export function discretised(
+export function discretized(
 	sampled: SampledPair,
 	direction: Direction,
 	grid: Grid,
 	logTail: number,
-): DiscretisedPair {
+): DiscretizedPair {
 	const cells = cellsOf(sampled, direction, grid, logTail);
 	return { upper: connected(cells), lower: lowered(cells, grid.spacing) };
 }
 
-/** Returns only the upper distribution of {@link discretised}. */
+/** Returns only the upper distribution of {@link discretized}. */
 export function upperDistribution(
 	sampled: SampledPair,
 	direction: Direction,
@@ -337,15 +337,15 @@ const ALL_NODES = 4096;
 function nodes(grid: Grid, sign: number, first: number, last: number): Float64Array {
 	if (last <= first) return Float64Array.of(first, first + 1);
 	if (last - first <= ALL_NODES) return consecutive(first, last - first + 1);
-	const centre = Math.min(
+	const center = Math.min(
 		last,
-		Math.max(first, Math.round((sign * grid.centre - sign * grid.offset) / grid.spacing)),
+		Math.max(first, Math.round((sign * grid.center - sign * grid.offset) / grid.spacing)),
 	);
-	const left = distances(centre - first, grid.density);
-	const right = distances(last - centre, grid.density);
+	const left = distances(center - first, grid.density);
+	const right = distances(last - center, grid.density);
 	const index = new Float64Array(left.length + right.length - 1);
-	index.set(scaled(left, centre, -1).reverse());
-	index.set(scaled(right, centre, 1), left.length - 1);
+	index.set(scaled(left, center, -1).reverse());
+	index.set(scaled(right, center, 1), left.length - 1);
 	return index;
 }
 

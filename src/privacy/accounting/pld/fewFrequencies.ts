@@ -105,10 +105,10 @@ function lowSpectra(families: Families, spacing: number, size: number): [Spectru
 	for (const [i, count] of counts.entries()) {
 		const { index } = families[0][i]!.part.distribution;
 		const [own, other] = [masses[0]![i]!, masses[1]![i]!];
-		const centre = index[own.reduce((most, mass, k) => (mass > own[most]! ? k : most), 0)]!;
-		const sums = differencesFromOne(index, [own, other], centre, frequencies, size);
+		const center = index[own.reduce((most, mass, k) => (mass > own[most]! ? k : most), 0)]!;
+		const sums = differencesFromOne(index, [own, other], center, frequencies, size);
 		for (const f of [0, 1]) {
-			multiplyPower(spectra[f]!, sums[f]!, moments[f]![i]!.mass, centre, count);
+			multiplyPower(spectra[f]!, sums[f]!, moments[f]![i]!.mass, center, count);
 		}
 	}
 	return [spectra[0]!, spectra[1]!];
@@ -163,7 +163,7 @@ export function reversed(position: number, points: number): number {
 function differencesFromOne(
 	index: Float64Array,
 	masses: readonly [Float64Array, Float64Array],
-	centre: number,
+	center: number,
 	frequencies: number,
 	size: number,
 ): [Complexes, Complexes] {
@@ -173,7 +173,7 @@ function differencesFromOne(
 	const otherRe = new Float64Array(frequencies);
 	const otherIm = new Float64Array(frequencies);
 	for (let n = 0; n < index.length; n++) {
-		const distance = index[n]! - centre;
+		const distance = index[n]! - center;
 		const a = own[n]!;
 		const b = other[n]!;
 		if (distance === 0 || (a === 0 && b === 0)) continue;
@@ -210,10 +210,10 @@ function multiplyPower(
 	{ re, im, size }: Spectrum,
 	difference: Complexes,
 	mass: number,
-	centre: number,
+	center: number,
 	count: number,
 ): void {
-	const shift = multipliedModulo(centre, count, size);
+	const shift = multipliedModulo(center, count, size);
 	for (let k = 0; k < re.length; k++) {
 		const x = difference.re[k]! / mass;
 		const y = difference.im[k]! / mass;

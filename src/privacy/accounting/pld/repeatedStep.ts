@@ -106,7 +106,7 @@ function spectraOf(
 	const logTail = Math.log(leastDelta * TAIL_SHARE);
 	return (spacingFactor) => {
 		const spacing = scale.spacing * spacingFactor;
-		const grid = { spacing, offset: 0, density: NODE_DENSITY / spacingFactor, centre: scale.centres[0]! };
+		const grid = { spacing, offset: 0, density: NODE_DENSITY / spacingFactor, center: scale.centers[0]! };
 		const step = upperDistribution(components[0]!, direction, grid, logTail - Math.log(count));
 		return stepSpectrum(step, spacing, count, logTail);
 	};

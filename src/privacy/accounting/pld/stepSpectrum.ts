@@ -47,16 +47,16 @@ export interface StepSpectrum extends Window, Polar {
 /**
  * Computes the spectrum of a step.
  * @param step has losses index * spacing
- * @param mostCount the window holds compositions of up to this many steps, except for e^logTail at each end
+ * @param maxCount the window holds compositions of up to this many steps, except for e^logTail at each end
  * @returns undefined if the window needs too many points
  */
 export function stepSpectrum(
 	step: GridDistribution,
 	spacing: number,
-	mostCount: number,
+	maxCount: number,
 	logTail: number,
 ): StepSpectrum | undefined {
-	const cumulants = new Cumulants([{ distribution: step, offset: 0, count: mostCount }], spacing);
+	const cumulants = new Cumulants([{ distribution: step, offset: 0, count: maxCount }], spacing);
 	// Chernoff bounds. With fewer steps, the cumulant is between 0 and its value at the maximum count.
 	const reach = (sign: number) =>
 		leastOverScale((t) => (Math.max(0, cumulants.at(sign * t)) - logTail) / t, 1).value / spacing;

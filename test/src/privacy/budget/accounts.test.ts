@@ -179,7 +179,7 @@ describe("a tree of accounts", () => {
 		ledger.apply(entry);
 		journal.push(entry);
 		expect(ledger.jobSpent("hearts", "job-7", delta)).toEqual(before);
-		const [question] = ledger.jobQuestions("hearts", "job-7", delta);
+		const [question] = ledger.jobQueries("hearts", "job-7", delta);
 		if (question === undefined) throw new Error("there is nothing to ask about the job");
 		ledger.learn(question, { epsilon: 0.01, method: "pld" });
 		expect(ledger.jobSpent("hearts", "job-7", delta).train).toEqual({ epsilon: 0.01, method: "pld" });
