@@ -17,8 +17,8 @@ export interface EncodingRequest {
 	readonly length: number;
 	/**
 	 * The L2 bound C on one record's contribution to a participant's vector, in real units, > 0. It must
-	 * include floating-point error: if a record can shift the computed sum of the others by r in L2, pass C +
-	 * r.
+	 * include floating-point error: if a record can shift the computed sum of the others by r in L2, pass
+	 * C + r.
 	 */
 	readonly clippingNorm: number;
 	/** Rounding to nearest ({@link encode}), or stochastic rounding with `roundAtRandom` before encoding. */
@@ -89,11 +89,11 @@ const MARGIN = 1 + 2 ** -40;
  * sum, so it costs utility but not privacy. The same holds for an arbitrary vector from a dishonest
  * participant.
  *
- * Proof of sensitivity. Let u and v be a participant's real vectors with and without one record, so |u - v|_2
- * <= C. Rounding moves each coordinate by at most 1/2, so |round(s u) - round(s v)|_2 <= s C + sqrt(d).
- * Clamping is 1-Lipschitz, and scaling by a power of two is exact. With k `roundings`, stacking the k vectors
- * gives s C + sqrt(k d). For stochastic rounding the bound is `roundedReach`, whose failure probability is
- * charged to delta.
+ * Proof of sensitivity. Let u and v be a participant's real vectors with and without one record, so
+ * |u - v|_2 <= C. Rounding moves each coordinate by at most 1/2, so |round(s u) - round(s v)|_2 <= s
+ * C + sqrt(d). Clamping is 1-Lipschitz, and scaling by a power of two is exact. With k `roundings`, stacking
+ * the k vectors gives s C + sqrt(k d). For stochastic rounding the bound is `roundedReach`, whose failure
+ * probability is charged to delta.
  * @throws AlthingError `privacy.bad_encoding` for a request out of range, or `privacy.no_headroom` if no
  *   allowed scale fits
  */

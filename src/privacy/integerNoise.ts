@@ -13,16 +13,16 @@
  *     ((1 - theta) / (1 + theta))^d  <=  A(x)(y) / B(x)(y)  <=  (1 + theta)^d.
  *
  * Proof. Write Theta_a(g) = sum_{k in Z} exp(-(k - g)^2 / (2 a^2)). By Poisson summation, Theta_a(g) = a
- * sqrt(2 pi) (1 + 2 sum_{j >= 1} exp(-2 pi^2 a^2 j^2) cos(2 pi j g)). So Theta_r(g) is within r sqrt(2 pi) (1
- * +- theta) for every real g, and Theta_s(0) is in s sqrt(2 pi) [1, 1 + theta] since s >= r. In one
+ * sqrt(2 pi) (1 + 2 sum_{j >= 1} exp(-2 pi^2 a^2 j^2) cos(2 pi j g)). So Theta_r(g) is within r sqrt(2 pi)
+ * (1 +- theta) for every real g, and Theta_s(0) is in s sqrt(2 pi) [1, 1 + theta] since s >= r. In one
  * coordinate,
  *
  *     B(x)(y) = integral N(g; x, t^2) exp(-(y - g)^2 / (2 r^2)) / Theta_r(g) dg.
  *
  * Replacing Theta_r(g) by r sqrt(2 pi) changes the integrand by a factor between 1 - theta and 1 + theta, and
- * leaves the convolution of two normal densities, N(y; x, s^2). Since x is an integer, A(x)(y) = exp(-(y -
- * x)^2 / (2 s^2)) / Theta_s(0), which is N(y; x, s^2) times a factor in [1 / (1 + theta), 1]. Dividing gives
- * the claim, because the coordinates are independent. QED.
+ * leaves the convolution of two normal densities, N(y; x, s^2). Since x is an integer,
+ * A(x)(y) = exp(-(y - x)^2 / (2 s^2)) / Theta_s(0), which is N(y; x, s^2) times a factor in [1 / (1 + theta),
+ * 1]. Dividing gives the claim, because the coordinates are independent. QED.
  *
  * Consequence. B is a post-processing of the continuous Gaussian mechanism with standard deviation t. For an
  * integer-valued function with L2 sensitivity S, it is therefore dominated by the Gaussian pair with noise

@@ -118,8 +118,8 @@ export function planNoiseShares(request: NoiseShareRequest): NoiseSharePlan {
  * 2. Charging that discrete Gaussian as a continuous one costs `latticeSlack`.
  * 3. Each of the n d samples is within `samplerDistance` of its ideal distribution.
  *
- * If their sum is eta and the ideal mechanism is (epsilon, delta)-DP, the real one is (epsilon, delta + (1 +
- * e^epsilon) eta)-DP.
+ * If their sum is eta and the ideal mechanism is (epsilon, delta)-DP, the real one is (epsilon,
+ * delta + (1 + e^epsilon) eta)-DP.
  * @param epsilon the maximum epsilon that the account can reach
  */
 export function slackDelta(slack: {

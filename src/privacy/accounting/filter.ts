@@ -14,11 +14,11 @@
  *
  * Proof. Let P and Q be the output distributions on neighboring datasets, and L_t the log-likelihood ratio of
  * the first t outputs under P. Define W_t = sum_i w_i e^((a_i - 1) (L_t - R_t(a_i))), so W_0 = 1. The past
- * determines the parameters of mechanism t, and thus its curve r. Its privacy loss l satisfies E_P[e^((a-1)
- * l)] = E_Q[(P/Q)^a] <= e^((a-1) r(a)), so each term of W is multiplied by a variable of conditional mean at
- * most 1. Hence W is a nonnegative supermartingale, and E_P[W_T] <= 1 at any stopping time T. By (*), E_P[(1
- * - e^(epsilon - L_T))+] <= delta E_P[W_T] <= delta. The left side is the hockey-stick divergence of P from
- * Q. The curves also bound the opposite direction. QED.
+ * determines the parameters of mechanism t, and thus its curve r. Its privacy loss l satisfies
+ * E_P[e^((a-1) l)] = E_Q[(P/Q)^a] <= e^((a-1) r(a)), so each term of W is multiplied by a variable of
+ * conditional mean at most 1. Hence W is a nonnegative supermartingale, and E_P[W_T] <= 1 at any stopping
+ * time T. By (*), E_P[(1 - e^(epsilon - L_T))+] <= delta E_P[W_T] <= delta. The left side is the hockey-stick
+ * divergence of P from Q. The curves also bound the opposite direction. QED.
  *
  * A single order with weight 1 gives the filter of Feldman and Zrnic (2021). The method of mixtures follows
  * Whitehouse, Ramdas, Rogers and Wu (2023).
@@ -211,10 +211,10 @@ function peakedWeights(center: number): Float64Array {
 }
 
 /**
- * Returns weights that also suit small charges, whose best order is above the center. A weight w costs log(1
- * / w) / b, so low orders need more of it. Under a limit of 10, a job of epsilon 1 then counts as 1.5 instead
- * of 1.9, and a full account admits 2 to 3% less. The loss is smaller under small limits, whose center is
- * high.
+ * Returns weights that also suit small charges, whose best order is above the center. A weight w costs
+ * log(1 / w) / b, so low orders need more of it. Under a limit of 10, a job of epsilon 1 then counts as 1.5
+ * instead of 1.9, and a full account admits 2 to 3% less. The loss is smaller under small limits, whose
+ * center is high.
  */
 function broadWeights(center: number): Float64Array {
 	return normalized(

@@ -6,9 +6,9 @@ import { logNormalTail } from "./numerics/normal.ts";
 import { decreasingRoot } from "./numerics/root.ts";
 
 /**
- * Returns log delta of the Gaussian mechanism at `epsilon` >= 0, where delta = Phi(1/(2z) - epsilon z) -
- * e^epsilon Phi(-1/(2z) - epsilon z) (Balle, Wang 2018, Thm. 8). Working in logarithms keeps full precision
- * below 1e-300.
+ * Returns log delta of the Gaussian mechanism at `epsilon` >= 0, where
+ * delta = Phi(1/(2z) - epsilon z) - e^epsilon Phi(-1/(2z) - epsilon z) (Balle, Wang 2018, Thm. 8). Working in
+ * logarithms keeps full precision below 1e-300.
  */
 export function gaussianLogDelta(noiseMultiplier: number, epsilon: number): number {
 	const half = 0.5 / noiseMultiplier;

@@ -9,8 +9,8 @@
 import { AlthingError } from "../../../crypto/error.ts";
 
 /**
- * Returns the first `bands` coefficients of the square root of the prefix-sum matrix: c_0 = 1 and c_k =
- * c_(k-1) (2k - 1) / (2k) (Henzinger, Upadhyay 2023; banded: Kalinin, Lampert 2024).
+ * Returns the first `bands` coefficients of the square root of the prefix-sum matrix: c_0 = 1 and
+ * c_k = c_(k-1) (2k - 1) / (2k) (Henzinger, Upadhyay 2023; banded: Kalinin, Lampert 2024).
  * @param bands an integer >= 1, where 1 gives independent noise
  */
 export function squareRootCoefficients(bands: number): Float64Array {

@@ -47,8 +47,8 @@ export function zcdpRho(epsilon: number, delta: number): number {
 }
 
 /**
- * Returns the term that conversion at order a adds to the divergence: (log(1/delta) + (a-1) log(1 - 1/a) -
- * log a) / (a-1).
+ * Returns the term that conversion at order a adds to the divergence:
+ * (log(1/delta) + (a-1) log(1 - 1/a) - log a) / (a-1).
  */
 function atOrder(a: number, logInverseDelta: number): number {
 	return Math.log1p(-1 / a) + (logInverseDelta - Math.log(a)) / (a - 1);

@@ -5,8 +5,9 @@
  *
  * A cell's score is minus the distance from p n to its rank interval [records below, records not above], in
  * units of 1/10000 rank. Unlike a score on the gaps between records, this can select a value that many
- * records share. Adding a record moves p n by p and each rank by 0 or 1. The sensitivity is thus max(p, 1 -
- * p), and the scores are not monotone. The mechanism has epsilon-bounded range under add/remove adjacency.
+ * records share. Adding a record moves p n by p and each rank by 0 or 1. The sensitivity is thus max(p,
+ * 1 - p), and the scores are not monotone. The mechanism has epsilon-bounded range under add/remove
+ * adjacency.
  *
  * The running time depends on the number of records and distinct values, so run it off the request path.
  */

@@ -13,8 +13,8 @@ export interface SelectionRequest {
 }
 
 /**
- * Returns the rate eta in exp(eta score) as an exact fraction: epsilon / (2 sensitivity), or epsilon /
- * sensitivity for monotone scores.
+ * Returns the rate eta in exp(eta score) as an exact fraction: epsilon / (2 sensitivity), or
+ * epsilon / sensitivity for monotone scores.
  * @throws AlthingError `privacy.bad_epsilon`, `privacy.bad_sensitivity`
  */
 export function selectionRate({ epsilon, sensitivity, monotone }: SelectionRequest): Rational {

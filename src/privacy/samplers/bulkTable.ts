@@ -173,10 +173,10 @@ function kernelEntries(
  * Bounds the total variation distance between one sample and the exact discrete Gaussian.
  *
  * The proposal probabilities have an L1 error e: less than 2^-118 per cell, the sum of those errors for the
- * mode, and less than 2^-200 from computing the weights. With exact acceptance, the distance is at most e /
- * a, where a is the minimum acceptance probability in any cell. A decision is wrong with probability below
- * 2^-200. The table covers a range T of at least 12.25 sigma on each side, and the remaining tail is at most
- * 2 exp(-T^2 / 2 sigma^2) (Canonne, Kamath, Steinke 2020, Cor. 17).
+ * mode, and less than 2^-200 from computing the weights. With exact acceptance, the distance is at most
+ * e / a, where a is the minimum acceptance probability in any cell. A decision is wrong with probability
+ * below 2^-200. The table covers a range T of at least 12.25 sigma on each side, and the remaining tail is at
+ * most 2 exp(-T^2 / 2 sigma^2) (Canonne, Kamath, Steinke 2020, Cor. 17).
  */
 function distance(sigma: number, lowBits: number): number {
 	const proposal = 2 * CELLS * 2 ** -(Number(THRESHOLD_BITS) + COLUMN_BITS) + 2 ** -199;
@@ -187,7 +187,7 @@ function distance(sigma: number, lowBits: number): number {
 
 /**
  * The cell width is the smallest power of two that covers 12.25 sigma. A cell of several integers is thus
- * narrower than sigma / 83 and within 25 sigma of zero, so its acceptance probability is at least exp(-25 /
- * 83) > 0.7.
+ * narrower than sigma / 83 and within 25 sigma of zero, so its acceptance probability is at least
+ * exp(-25 / 83) > 0.7.
  */
 const MIN_ACCEPTANCE = 0.7;

@@ -1,6 +1,7 @@
 /**
- * Exact sampling of the discrete Gaussian N_Z(0, sigma^2), with P[X = x] proportional to exp(-x^2 / (2
- * sigma^2)), using only integer arithmetic (Canonne, Kamath, Steinke 2020, arXiv:2004.00010, Algorithm 3).
+ * Exact sampling of the discrete Gaussian N_Z(0, sigma^2), with P[X = x] proportional to
+ * exp(-x^2 / (2 sigma^2)), using only integer arithmetic (Canonne, Kamath, Steinke 2020, arXiv:2004.00010,
+ * Algorithm 3).
  *
  * This slow BigInt sampler is also the reference for testing the bulk sampler. Its running time depends on
  * the sample, so it must not be observable.

@@ -6,8 +6,8 @@ export const EXPONENTIAL_BITS = 256n;
 const GUARD_BITS = 64n;
 
 /**
- * Returns exp(-numerator / denominator) in units of 2^-bits, by range reduction and a Taylor series with B =
- * bits + 64 fractional bits.
+ * Returns exp(-numerator / denominator) in units of 2^-bits, by range reduction and a Taylor series with
+ * B = bits + 64 fractional bits.
  *
  * The argument x is halved h times to at most 1/16 and truncated, with an error of at most 2 units of 2^-B.
  * For up to 2048 bits, the series has fewer than 2^8 terms, each with an error of at most 2 units. Each

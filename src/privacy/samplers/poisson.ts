@@ -1,9 +1,10 @@
 /**
  * Exact sampling of the Poisson distribution, by rejection from blocks of geometrically decreasing height.
  *
- * Let p be the probability mass function and m = floor(mean). Right of m, the ratio p(k+1) / p(k) = mean /
- * (k+1) is below 1 and decreasing. Left of m, so is p(k-1) / p(k) = k / mean. Choose a width w such that w
- * steps from m in either direction at least halve p. For k = m + j or k = m - 1 - j with j >= 0,
+ * Let p be the probability mass function and m = floor(mean). Right of m, the ratio
+ * p(k+1) / p(k) = mean / (k+1) is below 1 and decreasing. Left of m, so is p(k-1) / p(k) = k / mean. Choose a
+ * width w such that w steps from m in either direction at least halve p. For k = m + j or k = m - 1 - j with
+ * j >= 0,
  *
  *     p(k) <= p(m) 2^-floor(j / w).
  *

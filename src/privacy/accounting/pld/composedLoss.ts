@@ -202,8 +202,8 @@ export function boundsOnGrid(
 
 interface Scan {
 	/**
-	 * The tilted masses, with index J at position J mod size, or their spectrum. Multiply by exp(logScale -
-	 * tilt * loss) for the true mass.
+	 * The tilted masses, with index J at position J mod size, or their spectrum. Multiply by
+	 * exp(logScale - tilt * loss) for the true mass.
 	 */
 	readonly mass: Float64Array | SpectralTail;
 	/** The loss at `firstIndex`. */

@@ -29,8 +29,8 @@ export interface RepeatedStep {
 }
 
 /**
- * The first grid's spacing h, in standard deviations of a step's loss. The error is proportional to h^2 /
- * variance.
+ * The first grid's spacing h, in standard deviations of a step's loss. The error is proportional to
+ * h^2 / variance.
  */
 const FIRST_SPACING = 0.03;
 export const NODE_DENSITY = 200;

@@ -4,8 +4,8 @@
  * distribution is one geometric series per frequency. The cost is independent of the grid size.
  *
  * A smaller transform proves that the other frequencies are negligible. Let f be the characteristic function
- * of a distribution with variance v. Then |f|^2 is that of the difference of two independent copies, so g = 1
- * - |f|^2 satisfies 0 <= g, g'' <= 2v and |g'| <= sqrt(4 v g). Hence sqrt(g) is Lipschitz with constant
+ * of a distribution with variance v. Then |f|^2 is that of the difference of two independent copies, so
+ * g = 1 - |f|^2 satisfies 0 <= g, g'' <= 2v and |g'| <= sqrt(4 v g). Hence sqrt(g) is Lipschitz with constant
  * sqrt(v).
  */
 import { type Tilted, tiltedMasses } from "./convolution.ts";
@@ -115,8 +115,8 @@ function lowSpectra(families: Families, spacing: number, size: number): [Spectru
 }
 
 /**
- * Bounds -log |f| of the normalized distribution from below, within half a step of a frequency with |f|^2 =
- * `square`.
+ * Bounds -log |f| of the normalized distribution from below, within half a step of a frequency with
+ * |f|^2 = `square`.
  */
 function leastLoss(
 	square: number,

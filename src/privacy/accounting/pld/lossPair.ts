@@ -82,8 +82,8 @@ export function replacedSampledGaussianPair(samplingProbability: number, multipl
 	const variance = multiplier * multiplier;
 	const c = q * Math.exp(-0.5 / variance);
 	/**
-	 * Finds the outcome x with this loss by solving c u^2 + (1-q)(1 - e^loss) u - c e^loss = 0 for u = e^(x /
-	 * z^2).
+	 * Finds the outcome x with this loss by solving c u^2 + (1-q)(1 - e^loss) u - c e^loss = 0 for
+	 * u = e^(x / z^2).
 	 */
 	const outcomeOf = (loss: number): number => {
 		if (loss < 0) return -outcomeOf(-loss);
@@ -168,8 +168,8 @@ function randomizedResponsePair(categories: number, noiseProbability: number): L
 const MAX_ATOMS = 4_000_000;
 
 /**
- * Returns the pair of N_Z(0, sigma^2) and N_Z(sensitivity, sigma^2), with loss sensitivity (sensitivity - 2x)
- * / (2 sigma^2).
+ * Returns the pair of N_Z(0, sigma^2) and N_Z(sensitivity, sigma^2), with loss sensitivity
+ * (sensitivity - 2x) / (2 sigma^2).
  * @throws AlthingError `privacy.unsupported_event` above `MAX_ATOMS` outcomes, at a sigma of about 50,000
  */
 function discreteGaussianPair(sigma: number, sensitivity: number): LossPair {

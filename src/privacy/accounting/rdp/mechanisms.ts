@@ -95,8 +95,8 @@ function laplaceRdp(epsilon: number, order: number): number {
 
 /**
  * Returns the RDP of a pair that swaps two of k outcomes. With k = 2, this is the worst (epsilon, 0)-DP pair
- * (Kairouz, Oh, Viswanath 2015). The excess is (e^(a epsilon) - 1) (1 - e^(-(a-1) epsilon)) / (e^epsilon + k
- * - 1).
+ * (Kairouz, Oh, Viswanath 2015). The excess is (e^(a epsilon) - 1)
+ * (1 - e^(-(a-1) epsilon)) / (e^epsilon + k - 1).
  */
 function twoPointRdp(epsilon: number, categories: number, order: number): number {
 	if (epsilon === 0) return 0;
@@ -106,9 +106,9 @@ function twoPointRdp(epsilon: number, categories: number, order: number): number
 }
 
 /**
- * Bounds the RDP of an epsilon-bounded-range mechanism. The KL divergence is at most x - 1 - log x for x =
- * epsilon / (e^epsilon - 1), and the divergence grows by at most epsilon^2 / 8 per order (Hoeffding's lemma;
- * Cesar, Rogers 2021). The result never exceeds epsilon.
+ * Bounds the RDP of an epsilon-bounded-range mechanism. The KL divergence is at most x - 1 - log x for
+ * x = epsilon / (e^epsilon - 1), and the divergence grows by at most epsilon^2 / 8 per order (Hoeffding's
+ * lemma; Cesar, Rogers 2021). The result never exceeds epsilon.
  */
 function boundedRangeRdp(epsilon: number, order: number): number {
 	const perOrder = (epsilon * epsilon) / 8;

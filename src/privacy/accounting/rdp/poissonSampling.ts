@@ -9,10 +9,10 @@
  * E_Q[(P/Q)^l] <= e^((l-1) r(l)) for any mechanism.
  *
  * For addition, the divergence of Q from (1-q) Q + q P is no larger if a measure-preserving map swaps P and Q
- * (Mironov, Talwar, Zhang 2019, Thm. 5). For symmetric noise, including integer noise, that map is x -> shift
- * - x. The result extends to mechanisms dominated by such a pair, because sampling preserves domination (Zhu,
- * Dong, Wang 2022, Thm. 11). Other mechanisms use the general theorem, with a factor of 3 on the terms l >= 3
- * (Zhu, Wang 2019, Thm. 5).
+ * (Mironov, Talwar, Zhang 2019, Thm. 5). For symmetric noise, including integer noise, that map is
+ * x -> shift - x. The result extends to mechanisms dominated by such a pair, because sampling preserves
+ * domination (Zhu, Dong, Wang 2022, Thm. 11). Other mechanisms use the general theorem, with a factor of 3 on
+ * the terms l >= 3 (Zhu, Wang 2019, Thm. 5).
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { MechanismEvent } from "../events.ts";

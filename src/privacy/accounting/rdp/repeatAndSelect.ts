@@ -13,8 +13,8 @@ export type Trials = Pick<RepeatAndSelectEvent, "meanTrials" | "shape">;
 /**
  * Returns the RDP of the selection, given the RDP of one run at the same orders (ascending, > 1).
  *
- * For a truncated negative binomial K with shape eta and parameter gamma (Thm. 2), r'(a) = r(a) + log E[K] /
- * (a-1) + (1 + eta) min over b of ((1 - 1/b) r(b) - log(gamma) / b).
+ * For a truncated negative binomial K with shape eta and parameter gamma (Thm. 2), r'(a) = r(a) + log
+ * E[K] / (a-1) + (1 + eta) min over b of ((1 - 1/b) r(b) - log(gamma) / b).
  *
  * For a Poisson K with E[K] >= 1 (Thm. 6), r'(a) = r(a) + E[K] delta(a) + log E[K] / (a-1), where one run is
  * (log(1 + 1/(a-1)), delta(a))-DP. For E[K] < 1, that formula omits the outcome K = 0 and can be negative, so
@@ -54,10 +54,10 @@ export function repeatAndSelectRdp(
 /**
  * Bounds the RDP for a Poisson number of runs with mean m < 1, treating K = 0 as a separate outcome.
  *
- * Let q and q' be the distribution functions of one run's ranked output on neighboring datasets, and h = a q
- * - (a-1) q' - 1. The moment of order a is e^-m plus the integral of m e^(m h) dq^a dq'^(1-a). Since x^a >= 1
- * + a (x - 1), the measure V = dq^a dq'^(1-a) - dh is nonnegative, and its total is e^((a-1) r) - 1. Also, m
- * e^(m h) dh integrates to 1 - e^-m, and h <= (a-1) delta(a). So the moment is at most
+ * Let q and q' be the distribution functions of one run's ranked output on neighboring datasets, and h = a
+ * q - (a-1) q' - 1. The moment of order a is e^-m plus the integral of m e^(m h) dq^a dq'^(1-a). Since
+ * x^a >= 1 + a (x - 1), the measure V = dq^a dq'^(1-a) - dh is nonnegative, and its total is e^((a-1) r) - 1.
+ * Also, m e^(m h) dh integrates to 1 - e^-m, and h <= (a-1) delta(a). So the moment is at most
  *
  *     1 + m e^(m (a-1) delta(a)) (e^((a-1) r) - 1).
  *
