@@ -28,7 +28,7 @@ export function registerData(program: Command, bind: Bind): void {
 			.command("add <name> <location>")
 			.description("register a file, a Postgres table or a remote Parquet file as a data set")
 			.requiredOption(
-				"--description <name|file>",
+				"--schema, --description <name|file>",
 				"a catalog name, or a YAML file that describes the columns",
 			)
 			.option("--stream", "read it in passes, never hold it in memory; large files are anyway")
