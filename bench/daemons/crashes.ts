@@ -1,4 +1,4 @@
-/** Nodes that are killed at random while jobs run: does every job complete, and does any node contradict itself? */
+/** Kills nodes at random while jobs run, and checks that every job completes and no node equivocates. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../crypto/error.ts";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
@@ -29,15 +29,15 @@ const AWAY_MS = 2000;
 
 export const crashes: Bench<Options> = {
 	name: "crashes",
-	summary: "nodes killed at random while jobs run: every job completes, and no journal contradicts itself",
+	summary: "job completion and journal consistency when nodes are killed at random",
 	options: {
 		nodes: { description: "daemons, 3 to 20", default: [5] },
 		jobs: { description: "jobs that run at a time; completed ones are followed by others", default: [3] },
 		rounds: { description: "rounds of each job", default: [20] },
 		kills: { description: "times that one node is killed and started again", default: [100] },
 		restarts: { description: "times that all are killed at once and started again", default: [20] },
-		seed: { description: "seed of who is killed, and when", default: [1] },
-		minutes: { description: "give up after so many", default: [30] },
+		seed: { description: "seed for which node is killed, and when", default: [1] },
+		minutes: { description: "timeout in minutes", default: [30] },
 	},
 	libraries: ["libp2p", "onnxruntime-node", "level"],
 	notes: [

@@ -1,4 +1,7 @@
-/** Completed jobs with a long past: trained for two rounds, and given further ones, each with the records of a real one. */
+/**
+ * Creates completed jobs with a long history: trains two rounds, then appends copies of a real round's
+ * records.
+ */
 import { type Encodable, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import type { RoundView } from "../../node/api/jobs/jobs.ts";
 import { roundView } from "../../node/api/jobs/jobs.ts";
