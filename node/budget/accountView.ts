@@ -1,16 +1,16 @@
-/** Accounts of the ledger in the shapes of the admin RPC. */
+/** Converts ledger accounts to the admin RPC's types. */
 import { type Account, periodEndsAt } from "../../src/privacy/budget/account.ts";
 import type { ChargeView } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { mechanismOf } from "../../src/privacy/budget/report.ts";
 import type { Budget, BudgetAccount } from "../api/data/budget.ts";
 
-/** An epsilon for people; undefined where nothing finite is proven, since JSON has no infinity. */
+/** Returns an epsilon for JSON, which cannot represent infinity: undefined if no finite bound is proven. */
 export function finite(epsilon: number): number | undefined {
 	return Number.isFinite(epsilon) ? epsilon : undefined;
 }
 
-/** @param id of an account that exists */
+/** @param id the name of an existing account */
 export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 	const account = ledger.account(id) as Account;
 	const { kind, parent, limits, composition, children, frozen, expiresAt, openedAt, period } = account;
@@ -49,8 +49,8 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 const MAX_CHARGES = 1000;
 
 /**
- * @param id of an account that exists
- * @param charges below it, oldest first
+ * @param id the name of an existing account
+ * @param charges the charges under it, oldest first
  */
 export function budgetView(ledger: BudgetLedger, id: string, charges: readonly ChargeView[]): Budget {
 	return {

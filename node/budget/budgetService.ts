@@ -1,4 +1,4 @@
-/** The privacy budgets as the admin RPC shows and changes them. */
+/** The budget service behind the admin RPC, which shows, changes and audits privacy budgets. */
 
 import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -33,7 +33,7 @@ import { statedBudget } from "./statedBudget.ts";
 export interface BudgetOfficeOptions {
 	readonly budgets: Budgets;
 	readonly store: Store;
-	/** This site's. */
+	/** This node's signing key. */
 	readonly key: SigningKey;
 }
 
@@ -55,7 +55,7 @@ export class BudgetOffice implements BudgetService {
 
 	async tree(): Promise<BudgetAccount[]> {
 		const { ledger } = this.#options.budgets;
-		// The account that the node opened says nothing once every data set was placed elsewhere.
+		// Hide the provisional account once all its datasets have moved elsewhere.
 		const above = new Set(ledger.accounts().map(({ parent }) => parent));
 		const accounts = ledger.accounts().filter(({ id, provisional }) => !provisional || above.has(id));
 		const children = Map.groupBy(accounts, ({ parent }) => parent);
@@ -148,7 +148,10 @@ export class BudgetOffice implements BudgetService {
 		return timeView(await this.#options.budgets.confirmTime(personOf(context)));
 	}
 
-	/** A round may be settling while records are read: a difference counts if it is still there at a second look. */
+	/**
+	 * Audits the ledger. A round may settle while records are being read, so a difference counts only if a
+	 * second pass confirms it.
+	 */
 	async audit(): Promise<BudgetAudit> {
 		const log = this.#options.store.audit;
 		const logSize = log.size;
@@ -187,7 +190,7 @@ export class BudgetOffice implements BudgetService {
 		};
 	}
 
-	/** One notice for each job that has cost more than its epsilon. */
+	/** Returns a notice for each job that has cost more than its stated epsilon. */
 	async #excesses(): Promise<string[]> {
 		const { budgets, store } = this.#options;
 		const notices: string[] = [];
@@ -204,11 +207,11 @@ export class BudgetOffice implements BudgetService {
 		return notices;
 	}
 
-	/** An account with what only a tight accountant can say of it, and the decisions about it. */
+	/** Returns an account with its tight epsilon and its history of changes. */
 	async #detail(id: string): Promise<Budget> {
 		this.#require(id);
 		const { budgets } = this.#options;
-		// The view then has the tight accountant's word.
+		// Cache the tight accountant's results, which the view then uses.
 		await budgets.answers(budgets.ledger.periodQuestions(id));
 		return {
 			...budgetView(budgets.ledger, id, budgets.ledger.history(id)),
@@ -230,7 +233,7 @@ export class BudgetOffice implements BudgetService {
 		if (this.#options.budgets.has(account)) return;
 		throw new AlthingError(
 			"budget.not_found",
-			`there is no privacy budget named ${account}; \`althing budget tree\` lists them`,
+			`There is no privacy budget named ${account}. Run \`althing budget tree\` to list the budgets.`,
 			{ account },
 		);
 	}
@@ -241,12 +244,12 @@ function timeView({ wallMs, trustedMs, hasJumped }: Budgets["time"]): BudgetTime
 	return { clock: text(wallMs), trusted: text(trustedMs), jumped: hasJumped };
 }
 
-/** One by one: the entries of a long history would fill the memory all at once. */
+/** Parses entries lazily, because a long history would not fit in memory. */
 function* entriesIn(records: readonly Uint8Array[]): Generator<LedgerEntry> {
 	for (const record of records) yield parseEntry(decodeCanonical(record));
 }
 
-/** Who a change is written down for: the token's name and id. */
+/** Returns the author to record for a change: the token's name and ID. */
 function personOf({ caller }: CallContext): string {
 	return `${caller.tokenName} (${caller.tokenId})`;
 }

@@ -1,4 +1,4 @@
-/** Reports on charges, with the executions that they paid for. */
+/** Budget reports, which combine charges with the executions that they paid for. */
 import type { ChargeView } from "../../src/privacy/budget/charges.ts";
 import { mechanismOf, passes, type ReportRow, reportRows } from "../../src/privacy/budget/report.ts";
 import type { BudgetReport, BudgetReportQuery } from "../api/data/budget.ts";
@@ -6,7 +6,7 @@ import type { MechanismExecution, Store } from "../store/index.ts";
 import { finite } from "./accountView.ts";
 import type { Budgets } from "./budgets.ts";
 
-/** Sums up the charges that the query asks for; every epsilon is the tight accountant's. */
+/** Summarizes the charges that match a query. Each row's epsilon comes from the tight accountant. */
 export async function reportOf(
 	budgets: Budgets,
 	store: Pick<Store, "mechanismExecutions">,

@@ -1,4 +1,7 @@
-/** What a node says of a data set's budget to people who may not see it (src/privacy/budget/proof). */
+/**
+ * Builds the signed budget statement for readers who may not see the budget itself (see
+ * src/privacy/budget/proof).
+ */
 import { setImmediate } from "node:timers/promises";
 import { fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -19,7 +22,7 @@ import type { Partition } from "../../src/privacy/budget/records.ts";
 import { eventKey } from "../../src/privacy/budget/spending.ts";
 import type { BudgetStatementRequest } from "../api/data/budget.ts";
 
-/** What a proof is made of: all but the openings may be shown. */
+/** The inputs to a budget proof. Everything except the openings may be published. */
 interface ProvableBudget {
 	readonly statement: BudgetStatement;
 	readonly signature: string;
@@ -27,7 +30,7 @@ interface ProvableBudget {
 	readonly openings: { readonly entries: Opening[]; readonly limit: Opening };
 }
 
-/** Charges of one job, or of all local questions, to one part of the records. */
+/** The charges of one job, or of all local queries, to one partition. */
 interface Group {
 	readonly job: string | undefined;
 	readonly part: Partition | undefined;
@@ -39,8 +42,9 @@ interface Group {
 }
 
 /**
- * States and signs what was charged to a data set in its present period.
- * @throws AlthingError `budget.not_found`, `budget.unprovable` for accounts of other kinds and a ceiling below the limit
+ * Builds and signs the statement of a dataset's charges in its current period.
+ * @throws AlthingError `budget.not_found`, or `budget.unprovable` for another kind of account or a ceiling
+ *   below the limit
  */
 export async function statedBudget(
 	ledger: BudgetLedger,
@@ -50,14 +54,14 @@ export async function statedBudget(
 ): Promise<ProvableBudget> {
 	const account = ledger.account(id);
 	const refuse = (why: string): never => {
-		throw new AlthingError("budget.unprovable", `Nothing can be proven of the budget "${id}": ${why}.`, {
+		throw new AlthingError("budget.unprovable", `Cannot create a proof for budget "${id}": ${why}.`, {
 			account: id,
 		});
 	};
-	if (account?.kind !== "dataset") return refuse("proofs are about data sets, and it is not one's");
+	if (account?.kind !== "dataset") return refuse("it is not a dataset's budget");
 	const { limits, period } = account;
 	const rule = { ceiling: ceiling ?? limits.epsilon, delta: limits.delta };
-	if (rule.ceiling < limits.epsilon) return refuse("its limit is above the ceiling that was named");
+	if (rule.ceiling < limits.epsilon) return refuse("its limit exceeds the given ceiling");
 	const groups = grouped(ledger, account.id);
 
 	const { reference, costs, constant } = await leastCosts(groups, rule);
@@ -101,12 +105,12 @@ export async function statedBudget(
 	};
 }
 
-/** Costs under the reference by which the part of the records that was charged most is charged least. */
+/** Returns the costs under the reference mechanism that minimizes the larger partition's total. */
 async function leastCosts(groups: readonly Group[], rule: Pick<PriceRule, "ceiling" | "delta">) {
 	const parts = [...Map.groupBy(groups.keys(), (i) => groups[i]?.part).values()];
 	let best: { reference: PrivacyEvent; costs: number[]; constant: number; total: number } | undefined;
 	for (const reference of REFERENCES) {
-		// Each takes some tens of milliseconds at first, which the node's other work need not wait for together.
+		// Each reference can take tens of milliseconds, so yield to the event loop between them.
 		await setImmediate();
 		const { of: priceOf, constant } = pricesBy({ ...rule, reference });
 		const costs = groups.map(({ events }) =>
@@ -127,7 +131,7 @@ function grouped(ledger: BudgetLedger, id: string): Group[] {
 	const groups = new Map<string, Group>();
 	for (const { charge, part } of ledger.periodCharges(id)) {
 		const { jobId, analyst, event, extraDelta, at } = charge;
-		// A job's analyst is who submitted it; questions have the name of an access token.
+		// A job's analyst is the submitting peer. A local query's analyst is a token name.
 		const job = analyst === undefined || isPeerId(analyst) ? jobId : undefined;
 		const key = [job ?? "", part ?? ""].join("\u0000");
 		let group = groups.get(key);

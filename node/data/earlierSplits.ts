@@ -1,16 +1,16 @@
 /**
- * How the records of data sets were dealt to training and evaluation before budgets knew: the journal has every
- * registration that there ever was.
+ * Recovers the train/test splits that datasets had before the ledger recorded them. The journal contains
+ * every past registration.
  */
 
 import type { Budgets } from "../budget/budgets.ts";
 import { dealingOf, type RegisteredDataset, registeredSchema } from "../data/registered.ts";
 import { CHANGE_KIND, decodeChange, type Journal } from "../store/index.ts";
 
-/** As the store names it. */
+/** The name of the store's collection. */
 const DATASETS = "datasets";
 
-/** @returns by the names of data sets all their dealings */
+/** Returns all past splits of each dataset, by name. */
 export async function earlierSplits(
 	journal: Pick<Journal, "replay">,
 ): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
@@ -26,7 +26,7 @@ export async function earlierSplits(
 	return dealings;
 }
 
-/** Tells the ledger, once, how the records of data sets are dealt that release 0.1 registered. */
+/** Records the current split of each dataset that release 0.1 registered. Runs once per dataset. */
 export async function tellDealings(
 	budgets: Budgets,
 	datasets: { get(name: string): RegisteredDataset | undefined },

@@ -248,7 +248,7 @@ describe("a budget", () => {
 		}
 		for (const node of [first, second]) {
 			const { reason } = await node.untilJob(job, ({ state }) => state === "waiting");
-			expect(reason).toContain(`privacy budget of data set "${SET}"`);
+			expect(reason).toContain(`privacy budget of dataset "${SET}"`);
 			expect(reason).toContain("limit");
 		}
 		// The others say what they wait for too.

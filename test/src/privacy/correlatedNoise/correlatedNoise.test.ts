@@ -159,7 +159,7 @@ describe("correlated noise", () => {
 
 	it("refuses bands that would let a record's rounds overlap", () => {
 		expect(() => correlationStrategy({ kind: "banded", minimumSeparation: 4, bands: 5 })).toThrowError(
-			/reach/,
+			/must not exceed minimumSeparation/,
 		);
 		expect(() => correlationStrategy({ kind: "tree", minimumSeparation: 1 })).toThrowError(/at least 2/);
 	});

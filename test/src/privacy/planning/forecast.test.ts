@@ -74,6 +74,6 @@ describe("forecasts", () => {
 		const state = stateOf(0);
 		expect(forecast(state, NOW, DAY)).toEqual({ epsilonSpent: 0, recentCharges: 0, course: [] });
 		expect(costOfMore(state, gaussian(100), 1).fits).toBe(true);
-		expect(() => forecast(state, NOW, 1000)).toThrowError(/an hour/);
+		expect(() => forecast(state, NOW, 1000)).toThrowError(/one hour/);
 	});
 });

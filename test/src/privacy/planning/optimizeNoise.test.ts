@@ -71,7 +71,7 @@ describe("optimizing noise", () => {
 		expect(() => optimizeNoise({ ...REQUEST, clipping: [{ norm: 1, signal: 2 }] })).toThrowError(/signal/);
 		expect(() => optimizeNoise({ ...REQUEST, epsilon: -1 })).toThrowError(/epsilon/);
 		expect(() => optimizeNoise({ ...REQUEST, delta: 0 })).toThrowError(/delta/);
-		expect(() => optimizeNoise({ ...REQUEST, steps: [0] })).toThrowError(/whole numbers/);
+		expect(() => optimizeNoise({ ...REQUEST, steps: [0] })).toThrowError(/positive integers/);
 	});
 });
 
