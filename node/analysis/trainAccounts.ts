@@ -16,7 +16,7 @@ import { planLocally } from "../../src/techniques/queries/local.ts";
 import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
 import { SAMPLE_TAIL } from "../../src/techniques/training/plan/recordReach.ts";
 import type { TrainService } from "../api/jobs/train.ts";
-import { releasedAlone } from "../budget/auditEntries.ts";
+import { localReleaseEntry } from "../budget/auditEntries.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import { dataUsed } from "../data/auditEntries.ts";
@@ -171,7 +171,7 @@ export class TrainAccounts implements TrainService {
 		const everyColumn = headerSchema(dataset, [...opened.columns, ...(opened.description.ignore ?? [])]);
 		await store.audit.append(dataUsed(opened, "query", subject, everyColumn));
 		await store.audit.append(
-			releasedAlone(subject, { kind: "query", mechanism: MECHANISM, epsilonSpent: epsilon }),
+			localReleaseEntry(subject, { kind: "query", mechanism: MECHANISM, epsilonSpent: epsilon }),
 		);
 	}
 

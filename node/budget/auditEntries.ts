@@ -41,7 +41,7 @@ export function budgetEntry(
 }
 
 /** Returns the audit entry for a local release, which `Budgets.chargeForGood` paid for. */
-export function releasedAlone(
+export function localReleaseEntry(
 	subject: { readonly actor: string; readonly job: string; readonly dataset: string },
 	facts: Pick<FactsOf<"release.made">, "kind" | "mechanism" | "epsilonSpent">,
 ): NewEntry {

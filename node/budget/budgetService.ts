@@ -212,7 +212,7 @@ export class BudgetOffice implements BudgetService {
 		this.#require(id);
 		const { budgets } = this.#options;
 		// Cache the tight accountant's results, which the view then uses.
-		await budgets.answers(budgets.ledger.periodQuestions(id));
+		await budgets.answers(budgets.ledger.periodQueries(id));
 		return {
 			...budgetView(budgets.ledger, id, budgets.ledger.history(id)),
 			changes: budgets.changesOf(id),

@@ -9,7 +9,7 @@ import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
 import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { entryOf, type LedgerEntry, type Stamp } from "../../src/privacy/budget/records.ts";
-import { type Stated, type TightQuestion, tightAnswer } from "../../src/privacy/budget/statement.ts";
+import { type Stated, type TightQuery, tightAnswer } from "../../src/privacy/budget/statement.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { Journal } from "../store/index.ts";
 import { budgetEntry } from "./auditEntries.ts";
@@ -40,7 +40,7 @@ export interface BudgetsOptions {
 	 * Runs a tight accountant query off the event loop, sharing time fairly among callers. By default, queries
 	 * run inline.
 	 */
-	readonly tight?: (question: TightQuestion, asking: string) => Promise<Stated>;
+	readonly tight?: (query: TightQuery, asking: string) => Promise<Stated>;
 	/**
 	 * Returns each dataset's train/test splits from before the ledger recorded them. Called only when needed.
 	 */
@@ -52,7 +52,7 @@ export interface BudgetsOptions {
 }
 
 /** The facts about a dataset's records that the ledger needs. */
-export interface DealtRecords {
+export interface SplitRecords {
 	/** Identifies the train/test split. It changes if any record may have changed partition. */
 	readonly dealing: string;
 	/** The name of another dataset with the same records, whose budget this one shares. */
@@ -103,7 +103,7 @@ export class Budgets {
 	 * @throws AlthingError `budget.account_exists` if an account of another kind has the name, or
 	 *   `data.several_budgets` if the name has its own account but the records belong to another
 	 */
-	async openAccount(dataset: string, records?: DealtRecords): Promise<string> {
+	async openAccount(dataset: string, records?: SplitRecords): Promise<string> {
 		const named = this.ledger.account(dataset)?.id;
 		const shared = records?.sameAs === undefined ? undefined : this.ledger.account(records.sameAs)?.id;
 		if (named === dataset && shared !== undefined && shared !== dataset)
@@ -166,7 +166,7 @@ export class Budgets {
 		return (await this.#earlier)?.get(dataset);
 	}
 
-	async #register(dataset: string, account: string, { dealing }: DealtRecords): Promise<void> {
+	async #register(dataset: string, account: string, { dealing }: SplitRecords): Promise<void> {
 		const before = this.ledger.registration(dataset);
 		if (before?.account === account && before.dealing === dealing) return;
 		const isFirst = this.ledger.datasetsOf(account).length === 0;
@@ -226,9 +226,9 @@ export class Budgets {
 	): Promise<T> {
 		for (const dataset of new Set(requests.map((request) => request.dataset))) await this.#renewDue(dataset);
 		for (;;) {
-			const [question] = this.ledger.tightQuestions(requests);
-			if (question === undefined) break;
-			this.ledger.learn(question, await this.#tight(question, requests[0]?.jobId ?? NODE));
+			const [query] = this.ledger.tightQueries(requests);
+			if (query === undefined) break;
+			this.ledger.learn(query, await this.#tight(query, requests[0]?.jobId ?? NODE));
 		}
 		try {
 			return this.#byClock(requests, decide);
@@ -347,22 +347,22 @@ export class Budgets {
 	async spentBy(
 		dataset: string,
 		jobId: string,
-		promise: { readonly epsilon?: number; readonly delta?: number; readonly filterEpsilon?: number } = {},
+		stated: { readonly epsilon?: number; readonly delta?: number; readonly filterEpsilon?: number } = {},
 	): Promise<number> {
 		const account = this.ledger.account(dataset);
 		if (account === undefined) return 0;
-		const delta = promise.delta ?? account.limits.delta;
-		await this.settleJob(dataset, jobId, delta, promise.epsilon);
-		const { train, heldOut } = this.ledger.jobSpent(dataset, jobId, delta, promise.filterEpsilon);
+		const delta = stated.delta ?? account.limits.delta;
+		await this.settleJob(dataset, jobId, delta, stated.epsilon);
+		const { train, heldOut } = this.ledger.jobSpent(dataset, jobId, delta, stated.filterEpsilon);
 		return Math.max(train.epsilon, heldOut.epsilon);
 	}
 
 	/** Runs the tight accountant on a job's charges at a delta, including charges made in the meantime. */
-	async settleJob(dataset: string, jobId: string, delta: number, promisedEpsilon?: number): Promise<void> {
+	async settleJob(dataset: string, jobId: string, delta: number, statedEpsilon?: number): Promise<void> {
 		for (;;) {
-			const questions = this.ledger.jobQueries(dataset, jobId, delta, promisedEpsilon);
-			if (questions.length === 0) return;
-			await this.answers(questions, jobId);
+			const queries = this.ledger.jobQueries(dataset, jobId, delta, statedEpsilon);
+			if (queries.length === 0) return;
+			await this.answers(queries, jobId);
 		}
 	}
 
@@ -370,12 +370,12 @@ export class Budgets {
 	 * Returns the tight accountant's results, and caches them in the ledger.
 	 * @param asking a job ID, or this node
 	 */
-	async answers(questions: readonly TightQuestion[], asking = NODE): Promise<Stated[]> {
+	async answers(queries: readonly TightQuery[], asking = NODE): Promise<Stated[]> {
 		const answers: Stated[] = [];
-		for (const question of questions) {
-			const known = this.ledger.learned(question);
-			const answer = known ?? (await this.#tight(question, asking));
-			if (known === undefined) this.ledger.learn(question, answer);
+		for (const query of queries) {
+			const known = this.ledger.learned(query);
+			const answer = known ?? (await this.#tight(query, asking));
+			if (known === undefined) this.ledger.learn(query, answer);
 			answers.push(answer);
 		}
 		return answers;
@@ -400,18 +400,18 @@ export class Budgets {
 		}
 	}
 
-	async #tight(question: TightQuestion, asking: string): Promise<Stated> {
+	async #tight(query: TightQuery, asking: string): Promise<Stated> {
 		const { tight } = this.#options;
-		return tight === undefined ? tightAnswer(question) : tight(question, asking);
+		return tight === undefined ? tightAnswer(query) : tight(query, asking);
 	}
 
 	/** Writes entries to the journal in the order in which they took effect. */
 	async #write(entry: LedgerEntry): Promise<void> {
 		if (isChange(entry)) this.#changes.push(entry);
 		const { audit, journal } = this.#options;
-		const told = budgetEntry(entry, this.ledger, entry.by === NODE ? undefined : entry.by);
+		const logged = budgetEntry(entry, this.ledger, entry.by === NODE ? undefined : entry.by);
 		await Promise.all([
-			told && audit?.append(told),
+			logged && audit?.append(logged),
 			journal.append(BUDGET_KIND, encodeCanonical(entry as never)),
 		]);
 	}

@@ -34,7 +34,7 @@ export async function reportOf(
 	const totals: BudgetReport["totals"] = [];
 	for (const dataset of new Set(rows.map((row) => row.dataset))) {
 		const { epsilon, method } = ledger.spent(dataset);
-		await budgets.answers(ledger.periodQuestions(dataset));
+		await budgets.answers(ledger.periodQueries(dataset));
 		totals.push({
 			dataset,
 			epsilonSpent: finite(epsilon),
@@ -57,12 +57,12 @@ async function rowOf(
 	row: ReportRow,
 	executions: readonly MechanismExecution[],
 ): Promise<BudgetReport["rows"][number]> {
-	const { question, jobId: job, delta, ...rest } = row;
-	const [answer] = question === undefined ? [] : await budgets.answers([question]);
+	const { tightQuery, jobId: job, delta, ...rest } = row;
+	const [answer] = tightQuery === undefined ? [] : await budgets.answers([tightQuery]);
 	return {
 		...rest,
 		job,
-		epsilon: question === undefined ? 0 : finite(answer?.epsilon ?? Number.POSITIVE_INFINITY),
+		epsilon: tightQuery === undefined ? 0 : finite(answer?.epsilon ?? Number.POSITIVE_INFINITY),
 		method: answer?.method ?? "none",
 		delta,
 		executions: executions.length,

@@ -1,6 +1,6 @@
 /** Runs the tight accountant off the event loop, because a composition can take tens of milliseconds. */
 import type { PrivacyEvent } from "../../src/privacy/accounting/events.ts";
-import type { Stated, TightQuestion } from "../../src/privacy/budget/statement.ts";
+import type { Stated, TightQuery } from "../../src/privacy/budget/statement.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import { NODE } from "./budgets.ts";
 
@@ -11,7 +11,7 @@ const FEW_MECHANISMS = 4;
 
 export interface TrainingThreads {
 	runningJobs(): number;
-	answer(question: TightQuestion, jobId: string): Promise<Stated>;
+	answer(query: TightQuery, jobId: string): Promise<Stated>;
 }
 
 /**
@@ -21,7 +21,7 @@ export interface TrainingThreads {
  */
 export class TightAccountant {
 	readonly #training: TrainingThreads;
-	readonly #own: WorkerPool<TightQuestion, Stated>;
+	readonly #own: WorkerPool<TightQuery, Stated>;
 	#hasThread = false;
 
 	constructor(training: TrainingThreads) {
@@ -41,14 +41,14 @@ export class TightAccountant {
 	 * @param asking a job ID, or this node, whose queries cover whole accounts and may be slow
 	 * @throws AlthingError `workers.*`, and the accountant's errors
 	 */
-	async answer(question: TightQuestion, asking: string): Promise<Stated> {
-		const isShort = asking !== NODE || mechanismsIn(question.event) <= FEW_MECHANISMS;
+	async answer(query: TightQuery, asking: string): Promise<Stated> {
+		const isShort = asking !== NODE || mechanismsIn(query.event) <= FEW_MECHANISMS;
 		if (!this.#hasThread && isShort && this.#training.runningJobs() <= 1) {
-			const answer = await inTime(this.#training.answer(question, asking));
+			const answer = await inTime(this.#training.answer(query, asking));
 			if (answer !== undefined) return answer;
 		}
 		this.#hasThread = true;
-		return this.#own.run(question, { group: asking });
+		return this.#own.run(query, { group: asking });
 	}
 
 	stop(): Promise<void> {
@@ -65,5 +65,5 @@ function mechanismsIn(event: PrivacyEvent): number {
 function inTime(answer: Promise<Stated>): Promise<Stated | undefined> {
 	const late = Promise.withResolvers<undefined>();
 	const timer = setTimeout(late.resolve, PATIENCE_MS, undefined);
-	return Promise.race([answer.catch(() => undefined), late.promise]).finally(() => clearTimeout(timer));
+	return Promise.race([answer.catch(() => undefined), late.stated]).finally(() => clearTimeout(timer));
 }

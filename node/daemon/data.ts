@@ -10,7 +10,7 @@ import { Budgets } from "../budget/budgets.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { TightAccountant } from "../budget/tightAccounting.ts";
 import { Datasets } from "../data/datasets.ts";
-import { earlierSplits, tellDealings } from "../data/earlierSplits.ts";
+import { earlierSplits, registerSplits } from "../data/earlierSplits.ts";
 import { retireUnsafeSchemas } from "../data/measuring/unsafeSchemas.ts";
 import { LocalStates } from "../jobs/tasks/localStates.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
@@ -80,7 +80,7 @@ export async function openData(
 	const stopBudgetClock = budgets.keepTime(node.fail);
 	const datasets = await openDatasets(node, store, budgets);
 	await entries.foundDatasets(datasets);
-	await tellDealings(budgets, datasets);
+	await registerSplits(budgets, datasets);
 	const privacy = new Privacy({
 		auditLog: store.audit,
 		ledger: budgets.ledger,

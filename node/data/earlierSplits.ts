@@ -27,7 +27,7 @@ export async function earlierSplits(
 }
 
 /** Records the current split of each dataset that release 0.1 registered. Runs once per dataset. */
-export async function tellDealings(
+export async function registerSplits(
 	budgets: Budgets,
 	datasets: { get(name: string): RegisteredDataset | undefined },
 ): Promise<void> {

@@ -21,7 +21,7 @@ export interface EncodingRequest {
 	 * C + r.
 	 */
 	readonly clippingNorm: number;
-	/** Rounding to nearest ({@link encode}), or stochastic rounding with `roundAtRandom` before encoding. */
+	/** Rounding to nearest ({@link encode}), or stochastic rounding with `roundStochastically` before encoding. */
 	readonly rounding?: "nearest" | "random" | undefined;
 	/**
 	 * The number of separately rounded vectors that one record affects (default 1). `clippingNorm` bounds its
@@ -126,7 +126,7 @@ export function planEncoding(request: EncodingRequest): EncodingPlan {
 }
 
 /** Returns a lower bound on the sensitivity of any plan for vectors of this length, in integer units. */
-export function leastSensitivity(length: number): number {
+export function minSensitivity(length: number): number {
 	return MIN_ROUNDING_RATIO * Math.sqrt(length);
 }
 

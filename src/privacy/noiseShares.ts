@@ -3,7 +3,7 @@
  * noise despite dropouts and collusion.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import { leastSensitivity } from "./fixedPoint.ts";
+import { minSensitivity } from "./fixedPoint.ts";
 import { latticeSlack, ROUNDING_SIGMA, sigmaFor } from "./integerNoise.ts";
 
 export interface NoiseShareRequest {
@@ -38,7 +38,7 @@ const MIN_SIGMA_LOCAL = 4;
 /**
  * Bounds the sigma of the sum of all shares, divided by the sensitivity. The bound depends only on the counts
  * and the length, so the encoding can be planned first. With n contributors and h honest survivors, sigma is
- * sqrt(n / h) sqrt((z S)^2 + r^2), and S >= leastSensitivity(length).
+ * sqrt(n / h) sqrt((z S)^2 + r^2), and S >= minSensitivity(length).
  * @throws AlthingError `privacy.bad_noise_plan`, `privacy.no_honest_noise`
  */
 export function largestNoiseMultiplier(
@@ -47,7 +47,7 @@ export function largestNoiseMultiplier(
 	const { noiseMultiplier, minimumSurvivors, knownShares, maximumContributors, length } = request;
 	requireHonestNoise(request);
 	return (
-		Math.sqrt(noiseMultiplier ** 2 + (ROUNDING_SIGMA / leastSensitivity(length)) ** 2) *
+		Math.sqrt(noiseMultiplier ** 2 + (ROUNDING_SIGMA / minSensitivity(length)) ** 2) *
 		Math.sqrt(maximumContributors / (minimumSurvivors - knownShares)) *
 		(1 + 2 ** -40)
 	);

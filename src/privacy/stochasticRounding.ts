@@ -33,7 +33,11 @@ const BLOCK = 2 ** 14;
  * Scales the values and rounds them stochastically, in place.
  * @param scale integer units per real unit, > 0
  */
-export function roundAtRandom(values: Float64Array, scale: number, fill: FillWords = systemWords): void {
+export function roundStochastically(
+	values: Float64Array,
+	scale: number,
+	fill: FillWords = systemWords,
+): void {
 	const words = new Uint32Array(Math.min(BLOCK, values.length));
 	for (let start = 0; start < values.length; start += BLOCK) {
 		const end = Math.min(values.length, start + BLOCK);

@@ -94,7 +94,7 @@ describe("an account's epsilon", () => {
 		open("hearts", "dataset", { composition: "planned" });
 		const cost = { partition: "train", event, extraDelta: 0 } as const;
 		const { epsilon } = ledger.spentAfter("hearts", [cost]);
-		const questions = () => ledger.tightQuestions([{ ...cost, dataset: "hearts", jobId: "job" }]);
+		const questions = () => ledger.tightQueries([{ ...cost, dataset: "hearts", jobId: "job" }]);
 		limit("hearts", epsilon);
 		expect(questions()).toEqual([]);
 		limit("hearts", below(epsilon));

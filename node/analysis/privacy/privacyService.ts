@@ -209,7 +209,7 @@ export class Privacy implements PrivacyService {
 			composition === "adaptive" ? limits.delta - delegated.delta : ledger.remaining(dataset).delta;
 		const counting = charges.filter(({ state, at }) => state !== "refunded" && at >= period.startedAt);
 		// Where records were dealt anew, one may have been in both parts.
-		const isDealtAnew = ledger.periodQuestions(dataset).length === 1;
+		const isDealtAnew = ledger.periodQueries(dataset).length === 1;
 		const parts = isDealtAnew ? [PARTITIONS] : PARTITIONS.map((partition) => [partition]);
 		return parts.map((partitions) => ({
 			epsilonLimit: limits.epsilon - delegated.epsilon,

@@ -16,7 +16,7 @@ import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { LocalAnswer, LocalRelease, QueryService } from "../../api/data/queries.ts";
-import { releasedAlone } from "../../budget/auditEntries.ts";
+import { localReleaseEntry } from "../../budget/auditEntries.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
@@ -109,7 +109,11 @@ export class Queries implements QueryService {
 		);
 		await Promise.all([
 			store.audit.append(
-				releasedAlone(subject, { kind: "query", mechanism: cost.mechanism, epsilonSpent: charged.epsilon }),
+				localReleaseEntry(subject, {
+					kind: "query",
+					mechanism: cost.mechanism,
+					epsilonSpent: charged.epsilon,
+				}),
 			),
 			this.#record(id, dataset, question, cost, charged, performance.now() - startedMs),
 		]);

@@ -20,7 +20,7 @@ import {
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { TuningService, TuningView } from "../../api/data/tuning.ts";
-import { releasedAlone } from "../../budget/auditEntries.ts";
+import { localReleaseEntry } from "../../budget/auditEntries.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
@@ -101,7 +101,7 @@ export class Tunings implements TuningService {
 			audit.append(dataUsed(data, "tuning", subject)),
 			// Now, since the time at which the trials end would tell how many there were.
 			audit.append(
-				releasedAlone(subject, { kind: "tuning", mechanism: MECHANISM, epsilonSpent: tuning.epsilon }),
+				localReleaseEntry(subject, { kind: "tuning", mechanism: MECHANISM, epsilonSpent: tuning.epsilon }),
 			),
 			record({ state: "running" }),
 		]);
@@ -164,7 +164,7 @@ export class Tunings implements TuningService {
 		const options = { timeoutMs: RUN_TIMEOUT_MS };
 		const rehearsed = await this.#pool.run({ kind: "rehearse", ...work }, options);
 		const { tookMs } = rehearsed as Extract<TuningResult, { kind: "rehearse" }>;
-		const longestMs = Math.min(LONGEST_WAIT_MS, plan.mostTrials * tookMs);
+		const longestMs = Math.min(LONGEST_WAIT_MS, plan.maxTrials * tookMs);
 		let ms = Date.now() + longestMs;
 		await record({ state: "running", toldAt: new Date(ms).toISOString() });
 		const { tuned } = (await this.#pool.run({ kind: "run", ...work }, options)) as Extract<

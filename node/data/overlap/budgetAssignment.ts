@@ -1,6 +1,6 @@
 /** Gives a dataset that has been read its budget account, and logs why. */
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import type { DealtRecords } from "../../budget/budgets.ts";
+import type { SplitRecords } from "../../budget/budgets.ts";
 import type { ReadDataset } from "../firstReading.ts";
 import { accountOf, dealingOf, type RegisteredDataset } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
@@ -8,7 +8,7 @@ import { type BudgetOverride, chooseBudget, type Lookup } from "./budgetChoice.t
 import type { Found, RecordIndex } from "./recordIndex.ts";
 
 /** Opens a dataset's budget account or finds it. @returns the account's name */
-export type OpenAccount = (dataset: string, records: DealtRecords) => Promise<string>;
+export type OpenAccount = (dataset: string, records: SplitRecords) => Promise<string>;
 
 export interface AssignmentContext {
 	readonly index: RecordIndex;

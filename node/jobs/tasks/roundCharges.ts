@@ -7,7 +7,7 @@ import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import type { ChargeRequest, ChargeView } from "../../../src/privacy/budget/charges.ts";
-import { chargesBuried, chargesReleased, STANDING } from "../../../src/privacy/budget/settlement.ts";
+import { chargesReleased, chargesToRefund, STANDING } from "../../../src/privacy/budget/settlement.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { LocalStates, SettledRound } from "./localStates.ts";
 
@@ -130,7 +130,7 @@ export class RoundCharges {
 				.filter((one) => attempt !== undefined && one !== attempt),
 		);
 		for (const one of unopened)
-			for (const { chargeId } of chargesBuried(charges, one)) await budgets.refund(chargeId, one);
+			for (const { chargeId } of chargesToRefund(charges, one)) await budgets.refund(chargeId, one);
 		return await this.finalise(jobId, decided);
 	}
 

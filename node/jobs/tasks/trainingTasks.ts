@@ -5,7 +5,7 @@ import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/cata
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import type { LocalJob } from "../../../src/jobs/localJob.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import type { Stated, TightQuestion } from "../../../src/privacy/budget/statement.ts";
+import type { Stated, TightQuery } from "../../../src/privacy/budget/statement.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { TreeAnswers, TreeTask } from "../../models/trees/treeTasks.ts";
 import type { KeyTasks } from "./keyTasks.ts";
@@ -20,7 +20,7 @@ export type WorkerTask =
 	/** What the job's technique does at a site, by name (src/jobs/technique.ts). */
 	| { readonly kind: "site"; readonly job: LocalJob; readonly name: string; readonly task: unknown }
 	| { readonly kind: "aggregate"; readonly piece: VectorPiece }
-	| { readonly kind: "account"; readonly question: TightQuestion }
+	| { readonly kind: "account"; readonly question: TightQuery }
 	/** One of keyTasks.ts, with what it is given. */
 	| { readonly kind: "keys"; readonly name: keyof KeyTasks; readonly given: readonly unknown[] }
 	/** Model files, evaluation and predictions, which need an engine too. */

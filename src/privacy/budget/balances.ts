@@ -5,13 +5,7 @@ import type { Account, Limits } from "./account.ts";
 import { type Charge, type ChargeRequest, counts } from "./charges.ts";
 import type { ChargeRecord } from "./records.ts";
 import type { DatasetSpending, PriceList } from "./spending.ts";
-import {
-	adaptiveEpsilon,
-	plannedEpsilon,
-	type Stated,
-	TightBounds,
-	type TightQuestion,
-} from "./statement.ts";
+import { adaptiveEpsilon, plannedEpsilon, type Stated, TightBounds, type TightQuery } from "./statement.ts";
 import type { AccountTree } from "./tree.ts";
 import { Window } from "./window.ts";
 
@@ -128,7 +122,7 @@ export class Balances {
 	}
 
 	/** Returns the smaller of an RDP bound and the tight accountant's cached result, if there is one. */
-	planned(rdp: number, query: TightQuestion | undefined): Stated {
+	planned(rdp: number, query: TightQuery | undefined): Stated {
 		const tight = query === undefined ? undefined : this.tight.known(query);
 		return tight !== undefined && tight.epsilon < rdp ? tight : { epsilon: rdp, method: "rdp" };
 	}
@@ -172,13 +166,13 @@ export class Balances {
 	}
 
 	/** Returns one tight accountant query for each partition of a dataset's or job's current period. */
-	queries(account: Account, delta: number): readonly TightQuestion[] {
+	queries(account: Account, delta: number): readonly TightQuery[] {
 		const spending = account.period.window.spendingOf(datasetOf(account));
 		return spending === undefined ? [] : queriesOf(spending, delta);
 	}
 
 	/** Returns the unanswered queries of planned accounts whose RDP bound exceeds their limit. */
-	openQuestions(path: readonly Account[]): TightQuestion[] {
+	openQueries(path: readonly Account[]): TightQuery[] {
 		return path
 			.filter(({ composition }) => composition === "planned")
 			.flatMap((account) => {
@@ -228,7 +222,7 @@ export class Balances {
 }
 
 /** Returns one tight accountant query for each partition. */
-export function queriesOf(spending: DatasetSpending, delta: number): readonly TightQuestion[] {
+export function queriesOf(spending: DatasetSpending, delta: number): readonly TightQuery[] {
 	const { parts } = spending;
 	return spending.events.map((event, i) => ({ event, delta: delta - (parts[i]?.slackDelta ?? 0) }));
 }

@@ -30,7 +30,7 @@ import {
 	type Stamp,
 } from "./records.ts";
 import { DatasetSpending, PriceList } from "./spending.ts";
-import { adaptiveEpsilon, plannedEpsilon, type Stated, type TightQuestion } from "./statement.ts";
+import { adaptiveEpsilon, plannedEpsilon, type Stated, type TightQuery } from "./statement.ts";
 import { AccountTree, type Registration, type TreeState } from "./tree.ts";
 
 const MAXIMUM_JOB_SUMS = 256;
@@ -202,10 +202,10 @@ export class BudgetLedger {
 	 * whose RDP bound refuses the requests. Pass the results to `learn`, then call this again, because another
 	 * charge may have intervened.
 	 */
-	tightQuestions(requests: readonly SupposedCharge[]): TightQuestion[] {
+	tightQueries(requests: readonly SupposedCharge[]): TightQuery[] {
 		return this.#balances.supposing(requests.map(this.#registered), () => {
 			const paths = requests.flatMap(({ dataset, jobId }) => this.#tree.pathOf(dataset, jobId));
-			return this.#balances.openQuestions([...new Set(paths)]);
+			return this.#balances.openQueries([...new Set(paths)]);
 		});
 	}
 
@@ -213,12 +213,12 @@ export class BudgetLedger {
 	 * Caches a result of the tight accountant.
 	 * @param answer a proven upper bound
 	 */
-	learn(query: TightQuestion, answer: Stated): void {
+	learn(query: TightQuery, answer: Stated): void {
 		this.#balances.tight.learn(query, answer);
 	}
 
 	/** Returns the result passed to {@link learn}, if it is still cached. */
-	learned(query: TightQuestion): Stated | undefined {
+	learned(query: TightQuery): Stated | undefined {
 		return this.#balances.tight.known(query);
 	}
 
@@ -419,7 +419,7 @@ export class BudgetLedger {
 	 * its parameters had been fixed in advance. Group accounts have none.
 	 * @throws AlthingError `budget.not_found`
 	 */
-	periodQuestions(id: string): readonly TightQuestion[] {
+	periodQueries(id: string): readonly TightQuery[] {
 		const account = this.#tree.require(id);
 		return this.#balances.queries(account, account.limits.delta);
 	}
@@ -501,12 +501,7 @@ export class BudgetLedger {
 	 * `learn`.
 	 * @param statedEpsilon the job's stated epsilon, which enables a faster method for per-round queries
 	 */
-	jobQueries(
-		dataset: string,
-		jobId: string,
-		delta: number,
-		statedEpsilon?: number,
-	): readonly TightQuestion[] {
+	jobQueries(dataset: string, jobId: string, delta: number, statedEpsilon?: number): readonly TightQuery[] {
 		const open = queriesOf(this.#spendingOfJob(dataset, jobId), delta).filter(
 			(query) => query.delta > 0 && this.#balances.tight.known(query) === undefined,
 		);

@@ -3,7 +3,7 @@ import type { PrivacyEvent } from "../accounting/events.ts";
 import type { ChargeView } from "./charges.ts";
 import type { Partition } from "./records.ts";
 import { DatasetSpending, PriceList } from "./spending.ts";
-import type { TightQuestion } from "./statement.ts";
+import type { TightQuery } from "./statement.ts";
 
 export interface ReportFilter {
 	/** A name such as `gaussian`: see {@link mechanismOf}. */
@@ -27,7 +27,7 @@ export interface ReportRow {
 	/** The delta at which the dataset's epsilon is stated. */
 	readonly delta: number;
 	/** The tight accountant query for this row's unrefunded charges. */
-	readonly question: TightQuestion | undefined;
+	readonly tightQuery: TightQuery | undefined;
 }
 
 /**
@@ -108,6 +108,6 @@ function rowOf(
 		firstAt: times[0] ?? first.at,
 		lastAt: times.at(-1) ?? first.at,
 		delta: deltaOf(dataset),
-		question: delta > 0 && group.length > inState("refunded") ? { event, delta } : undefined,
+		tightQuery: delta > 0 && group.length > inState("refunded") ? { event, delta } : undefined,
 	};
 }

@@ -34,7 +34,7 @@ export function chargesReleased(
 }
 
 /** Returns the charges to refund for an attempt whose inputs were never unmasked. */
-export function chargesBuried(charges: readonly ChargeView[], attempt: number): readonly ChargeView[] {
+export function chargesToRefund(charges: readonly ChargeView[], attempt: number): readonly ChargeView[] {
 	return charges.filter(
 		(charge) => charge.state === "held" && charge.liveAttempts.includes(attempt) && !isStanding(charge),
 	);

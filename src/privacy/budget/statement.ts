@@ -12,7 +12,7 @@ import type { Loss } from "./loss.ts";
 import { eventKey } from "./spending.ts";
 
 /** A query for the tight accountant: the epsilon of an event at a delta. It may take tens of milliseconds. */
-export interface TightQuestion {
+export interface TightQuery {
 	readonly event: PrivacyEvent;
 	/** In (0, 1). */
 	readonly delta: number;
@@ -92,18 +92,18 @@ export class TightBounds {
 	readonly #known = new Map<string, Stated>();
 
 	/** Returns the cached upper bound on epsilon, if there is one. */
-	known(query: TightQuestion): Stated | undefined {
+	known(query: TightQuery): Stated | undefined {
 		return this.#known.get(keyOf(query));
 	}
 
 	/** @param answer a proven upper bound */
-	learn(query: TightQuestion, answer: Stated): void {
+	learn(query: TightQuery, answer: Stated): void {
 		if (this.#known.size >= MAXIMUM_ANSWERS) this.#known.delete(this.#known.keys().next().value ?? "");
 		this.#known.set(keyOf(query), answer);
 	}
 
 	/** Returns the bound, computing it synchronously on a cache miss. */
-	answer(query: TightQuestion): Stated {
+	answer(query: TightQuery): Stated {
 		const known = this.known(query);
 		if (known !== undefined) return known;
 		const answer = tightAnswer(query);
@@ -115,7 +115,7 @@ export class TightBounds {
 /**
  * Returns the best proven bound on epsilon for parameters fixed in advance. May take tens of milliseconds.
  */
-export function tightAnswer({ event, delta, epsilonLimit }: TightQuestion): Stated {
+export function tightAnswer({ event, delta, epsilonLimit }: TightQuery): Stated {
 	if (epsilonLimit !== undefined) {
 		const epsilon = repeatedStepEpsilon(event, delta);
 		if (epsilon !== undefined && epsilon < NEAR_LIMIT * epsilonLimit) return { epsilon, method: "pld" };
@@ -124,7 +124,7 @@ export function tightAnswer({ event, delta, epsilonLimit }: TightQuestion): Stat
 	return { epsilon: upper, method };
 }
 
-function keyOf({ event, delta }: TightQuestion): string {
+function keyOf({ event, delta }: TightQuery): string {
 	return `${delta}/${eventKey(event)}`;
 }
 

@@ -49,7 +49,7 @@ export function trialCount({ meanTrials, shape }: TrialLaw): (words: RandomWords
  * Returns a number of trials that is exceeded with probability at most `tail`, in (0, 1).
  * @throws AlthingError `privacy.bad_event` for invalid distribution parameters
  */
-export function mostTrials({ meanTrials, shape }: TrialLaw, tail: number): number {
+export function maxTrials({ meanTrials, shape }: TrialLaw, tail: number): number {
 	if (shape === "poisson") {
 		let most = Math.ceil(meanTrials);
 		// Chernoff: P[K >= x] <= e^-mean (e mean / x)^x.

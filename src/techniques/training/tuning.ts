@@ -20,7 +20,7 @@ import { latticeSlack, sigmaFor } from "../../privacy/integerNoise.ts";
 import { addGaussian } from "../../privacy/mechanisms/gaussian.ts";
 import { type GaussianSampler, tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
 import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
-import { mostTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
+import { maxTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
 import { type Trial, tunePrivately } from "../../privacy/tuning/tuning.ts";
 import type { JobSpec } from "./job/jobSchema.ts";
 import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "./job/jobSpec.ts";
@@ -91,10 +91,10 @@ export interface TuningPlan {
 	 * The probability of more trials is charged to delta. The outcome is revealed only when this many would
 	 * have finished.
 	 */
-	readonly mostTrials: number;
+	readonly maxTrials: number;
 }
 
-/** Part of delta for more trials than {@link TuningPlan.mostTrials}. */
+/** Part of delta for more trials than {@link TuningPlan.maxTrials}. */
 const TRIALS_SHARE = 2 ** -14;
 
 /**
@@ -153,7 +153,7 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 			charge("train", trainingPart(first, plan), slack),
 			charge("heldOut", gaussian(scoreMultiplier), scoreSlack),
 		],
-		mostTrials: mostTrials(law, tail),
+		maxTrials: maxTrials(law, tail),
 	};
 }
 

@@ -10,7 +10,7 @@ import { type Journal, openJournal } from "../../../node/store/journal.ts";
 import { gaussian, poissonSampled } from "../../../src/privacy/accounting/events.ts";
 import type { CertifiedRound, DeadAttempt } from "../../../src/privacy/budget/audit.ts";
 import { type LedgerEntry, parseEntry } from "../../../src/privacy/budget/records.ts";
-import { chargesBuried, chargesReleased } from "../../../src/privacy/budget/settlement.ts";
+import { chargesReleased, chargesToRefund } from "../../../src/privacy/budget/settlement.ts";
 
 const JOB = "job-1";
 export const ROUNDS = 2;
@@ -107,7 +107,7 @@ export async function runSite(
 async function follow(budgets: Budgets, { kind, round, attempt }: Certificate): Promise<void> {
 	const charges = budgets.ledger.chargesOf(JOB, round);
 	if (kind === "dead")
-		for (const { chargeId } of chargesBuried(charges, attempt)) await budgets.refund(chargeId, attempt);
+		for (const { chargeId } of chargesToRefund(charges, attempt)) await budgets.refund(chargeId, attempt);
 	else for (const { chargeId } of chargesReleased(charges, attempt)) await budgets.finalise(chargeId);
 }
 

@@ -178,7 +178,7 @@ describe("the proof that a budget is kept", () => {
 	});
 
 	it("is not made of a ceiling below the limit, or of what is no data set's", async () => {
-		await expect(proofOf(ledger, { ceiling: 5 })).rejects.toThrow("above the ceiling");
+		await expect(proofOf(ledger, { ceiling: 5 })).rejects.toThrow("exceeds the given ceiling");
 		const request = { account: "nobody", show: [] };
 		await expect(statedBudget(ledger, key, request, now)).rejects.toMatchObject({
 			code: "budget.unprovable",

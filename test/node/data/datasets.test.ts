@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from "vitest";
 import type { CallContext } from "../../../node/api/call.ts";
-import type { DealtRecords } from "../../../node/budget/budgets.ts";
+import type { SplitRecords } from "../../../node/budget/budgets.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import type { Trainers } from "../../../node/trainers/trainers.ts";
@@ -27,7 +27,7 @@ const context = (role: CallContext["caller"]["role"]): CallContext => ({
 let folder: string;
 let store: Store;
 let datasets: Datasets;
-let accounts: { readonly dataset: string; readonly records: DealtRecords }[];
+let accounts: { readonly dataset: string; readonly records: SplitRecords }[];
 
 /** Of a trainer that holds records. */
 const survey = async () => ({ trainingRows: 40, heldOutRows: 10, content: "ab".repeat(32) });

@@ -3,7 +3,7 @@ import { chmod, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { DealtRecords } from "../../../node/budget/budgets.ts";
+import type { SplitRecords } from "../../../node/budget/budgets.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
 import { publicSizes } from "../../../node/data/publicSize.ts";
 import { dealingOf, registeredSchema } from "../../../node/data/registered.ts";
@@ -158,7 +158,7 @@ describe("a table has the same records on each side", () => {
 describe("registering", () => {
 	let store: Store;
 	let datasets: Datasets;
-	const accounts = new Map<string, DealtRecords>();
+	const accounts = new Map<string, SplitRecords>();
 	const flags = { name: "flags", label, features: { scale: "unit", columns: { smoker: columns.smoker } } };
 
 	async function file(name: string, header: string, rows: number, line: (row: number) => string) {
@@ -197,7 +197,7 @@ describe("registering", () => {
 		store = await openStore({ directory: await mkdtemp(join(folder, "store-")), key: KEY });
 		await storeLegacy("old", await file("old.csv", "smoker,outcome", 9000, (row) => flagLine(row)), flags);
 		await storeLegacy("ratios", await ratioFile("ratios.csv"), ratios);
-		const openAccount = async (name: string, records: DealtRecords) => {
+		const openAccount = async (name: string, records: SplitRecords) => {
 			accounts.set(name, records);
 			return datasets.latest(records.sameAs ?? name)?.account ?? records.sameAs ?? name;
 		};

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { roundAtRandom, roundedReach } from "../../../src/privacy/stochasticRounding.ts";
+import { roundedReach, roundStochastically } from "../../../src/privacy/stochasticRounding.ts";
 import { difference, normOf } from "../learning/compression/vectorsForTests.ts";
 import { seededWordsForTests } from "../privacy/seededWordsForTests.ts";
 
 function rounded(values: Float64Array, scale: number, seed: number): Float64Array {
 	const copy = values.slice();
-	roundAtRandom(copy, scale, seededWordsForTests(seed));
+	roundStochastically(copy, scale, seededWordsForTests(seed));
 	return copy;
 }
 

@@ -91,7 +91,7 @@ export function composedBounds(
 	const removed = directionBounds(pairs, "remove", query, tolerance, 0, tolerance, upperOnly);
 	if (symmetric) return removed;
 	const isTight = removed.upper - removed.lower <= tolerance * removed.upper;
-	if ("delta" in query && isTight && mostAddedLoss(pairs) < removed.lower) return removed;
+	if ("delta" in query && isTight && maxAddedLoss(pairs) < removed.lower) return removed;
 	// Refine the other direction only while it could be the larger one.
 	const added = directionBounds(pairs, "add", query, 4 * tolerance, removed.upper, tolerance, upperOnly);
 	return { lower: Math.max(removed.lower, added.lower), upper: Math.max(removed.upper, added.upper) };
@@ -101,7 +101,7 @@ export function composedBounds(
  * Returns the maximum privacy loss from adding a record, which bounds epsilon in that direction. Each step
  * omits the record with probability 1 - q, so the result is Infinity if a step is not subsampled.
  */
-export function mostAddedLoss(pairs: readonly RepeatedStep[]): number {
+export function maxAddedLoss(pairs: readonly RepeatedStep[]): number {
 	return pairs.reduce((sum, { components, count }) => {
 		const q = Math.max(...components.map(({ samplingProbability }) => samplingProbability));
 		return sum - count * Math.log1p(-q);

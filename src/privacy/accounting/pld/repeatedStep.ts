@@ -7,7 +7,7 @@
  */
 import { leavesOf, type PrivacyEvent } from "../events.ts";
 import { OUTWARD, roundingOf } from "./composedLoss.ts";
-import { firstSpacing, mostAddedLoss, NODE_DENSITY, type RepeatedStep, TAIL_SHARE } from "./composition.ts";
+import { firstSpacing, maxAddedLoss, NODE_DENSITY, type RepeatedStep, TAIL_SHARE } from "./composition.ts";
 import { type Direction, upperDistribution } from "./discretize.ts";
 import { countedPairs } from "./mechanisms.ts";
 import { composedEpsilon, type StepSpectrum, stepSpectrum } from "./stepSpectrum.ts";
@@ -68,7 +68,7 @@ export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number 
 function rangeOf(longest: RepeatedStep, leastDelta: number): EpsilonOfCount {
 	const removing = spectraOf(longest, "remove", leastDelta);
 	let adding: typeof removing | undefined;
-	const addedLoss = mostAddedLoss([{ ...longest, count: 1 }]);
+	const addedLoss = maxAddedLoss([{ ...longest, count: 1 }]);
 	const onGrid = (factor: number): EpsilonOfCount => {
 		const removed = removing(factor);
 		let added: { readonly spectrum: StepSpectrum | undefined } | undefined;

@@ -13,7 +13,7 @@ import { cycleOf } from "../../../privacy/correlatedNoise/strategy.ts";
 import { encodeWithGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
 import { type FillWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
 import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
-import { roundAtRandom } from "../../../privacy/stochasticRounding.ts";
+import { roundStochastically } from "../../../privacy/stochasticRounding.ts";
 import { forEachBlock, valuesOf, whole } from "../../../privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
@@ -172,7 +172,7 @@ export class LocalTrainer {
 		else {
 			const values = whole(update);
 			compressed.spread(values);
-			roundAtRandom(values, encoding.scale, this.#roundingWords);
+			roundStochastically(values, encoding.scale, this.#roundingWords);
 			encodeWithGaussian(values, { ...encoding, scale: 1 }, share, encoded);
 		}
 		putFigures(this.#plan, metrics, weights, this.#evaluationNoise(noise), vector);

@@ -468,14 +468,14 @@ describe("planned composition", () => {
 			event: gaussian(1.4),
 			extraDelta: 0,
 		});
-		expect(ledger.tightQuestions([request("small")].map((one) => ({ ...one, event: gaussian(4) })))).toEqual(
+		expect(ledger.tightQueries([request("small")].map((one) => ({ ...one, event: gaussian(4) })))).toEqual(
 			[],
 		);
-		const [question] = ledger.tightQuestions([request("big")]);
+		const [question] = ledger.tightQueries([request("big")]);
 		expect(question?.delta).toBe(1e-5);
 		if (question === undefined) return;
 		ledger.learn(question, answer);
-		expect(ledger.tightQuestions([request("big")])).toEqual([]);
+		expect(ledger.tightQueries([request("big")])).toEqual([]);
 		journal.push(...ledger.prepareCharges([request("big")], stamp()));
 		expect(ledger.spent("a")).toMatchObject(answer);
 	});

@@ -114,7 +114,7 @@ describe("BudgetLedger", () => {
 		} catch (error) {
 			expect(error).toMatchObject({ facts: { limit: 3, dataset: "patients", account: "patients", round } });
 			expect((error as { facts: { spent: number } }).facts.spent).toBeCloseTo(before, 9);
-			expect((error as Error).message).toMatch(/spent epsilon .* asked .* limit 3/);
+			expect((error as Error).message).toMatch(/spent epsilon .* requested .* limit 3/);
 		}
 		expect(ledger.spent("patients").epsilon).toBeCloseTo(before, 9);
 		expect(ledger.history()).toHaveLength(round);

@@ -184,7 +184,7 @@ function everything(ledger: BudgetLedger) {
 			spent: ledger.spent(id),
 			remaining: ledger.remaining(id),
 			lifetime: ledger.lifetimeEpsilon(id),
-			questions: ledger.periodQuestions(id),
+			questions: ledger.periodQueries(id),
 			analysts: [...analysts.keys()].map((name) => [name, ledger.analystEpsilon(id, name)]),
 		})),
 		history: ledger.history(),

@@ -51,14 +51,14 @@ describe("a report", () => {
 			{ mechanism: "gaussian", partition: "heldOut", charges: 1 },
 			{ jobId: "job-2", charges: 1 },
 		]);
-		expect(rows[0]?.question?.event).toEqual({ kind: "composed", events: [selfComposed(event, 2)] });
-		expect(rows[0]?.question?.delta).toBeCloseTo(1e-6 - 2e-12, 18);
+		expect(rows[0]?.tightQuery?.event).toEqual({ kind: "composed", events: [selfComposed(event, 2)] });
+		expect(rows[0]?.tightQuery?.delta).toBeCloseTo(1e-6 - 2e-12, 18);
 	});
 
 	it("has nothing to ask for what was all refunded, nor where delta is used up beside the accountant", () => {
 		const refunded = [charge(0, { state: "refunded" })];
-		expect(reportRows(refunded, {}, deltaOf)[0]?.question).toBeUndefined();
-		expect(reportRows([charge(0, { extraDelta: 1e-5 })], {}, deltaOf)[0]?.question).toBeUndefined();
+		expect(reportRows(refunded, {}, deltaOf)[0]?.tightQuery).toBeUndefined();
+		expect(reportRows([charge(0, { extraDelta: 1e-5 })], {}, deltaOf)[0]?.tightQuery).toBeUndefined();
 	});
 
 	it("keeps to a mechanism and a time, the end left out", () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import { mostTrials, type TrialLaw, trialCount } from "../../../../src/privacy/tuning/trialCount.ts";
+import { maxTrials, type TrialLaw, trialCount } from "../../../../src/privacy/tuning/trialCount.ts";
 import { tunePrivately } from "../../../../src/privacy/tuning/tuning.ts";
 import { seededWordsForTests } from "../seededWordsForTests.ts";
 
@@ -32,7 +32,7 @@ describe("the number of trials", () => {
 		[-0.5, 2],
 	])("of shape %d and mean %d is hardly ever above the most that are waited for", (shape, meanTrials) => {
 		const tail = 1e-6;
-		const most = mostTrials({ meanTrials, shape }, tail);
+		const most = maxTrials({ meanTrials, shape }, tail);
 		const law = lawOf(shape, meanTrials);
 		let above = 0;
 		for (let k = most + 1; k < most + 500; k++) above += law(k);
@@ -42,8 +42,8 @@ describe("the number of trials", () => {
 	});
 
 	it("of the Poisson law needs the shortest wait", () => {
-		expect(mostTrials({ meanTrials: 10, shape: "poisson" }, 1e-10)).toBeLessThan(45);
-		expect(mostTrials({ meanTrials: 10, shape: 1 }, 1e-10)).toBeGreaterThan(200);
+		expect(maxTrials({ meanTrials: 10, shape: "poisson" }, 1e-10)).toBeLessThan(45);
+		expect(maxTrials({ meanTrials: 10, shape: 1 }, 1e-10)).toBeGreaterThan(200);
 	});
 
 	it.each([
