@@ -1,4 +1,7 @@
-/** For programs that run a node, or talk to one: `import { startDaemon, createRpcClient } from "althing"`. */
+/**
+ * The JavaScript interface for running or calling a node: `import { startDaemon, createRpcClient } from
+ * "althing"`.
+ */
 export { AlthingError } from "../crypto/error.ts";
 export type { CallContext, Caller, NodeEvent, ProblemDocument, TokenView } from "./api/call.ts";
 export type { JsonObject, Role } from "./api/common.ts";

@@ -1,4 +1,4 @@
-/** The parts of every admin RPC call: the caller, access tokens, errors and events. */
+/** The caller and context of an admin RPC call, and the types of access tokens, errors and events. */
 
 import { z } from "zod";
 import { type JsonObject, type nodeEvent, type problemDocument, type Role, role, time } from "./common.ts";
@@ -8,7 +8,7 @@ export const tokenView = z.object({
 	name: z.string(),
 	role,
 	createdAt: time,
-	/** `null`: does not expire (only the data directory's own admin token). */
+	/** Null if the token never expires, which only the data directory's admin token does. */
 	expiresAt: time.nullable(),
 	revokedAt: time.nullable(),
 });
@@ -19,16 +19,16 @@ export type NodeEvent = z.infer<typeof nodeEvent>;
 /** An event before it is published. `data` must be JSON. */
 export type NewEvent = { type: string; job?: string; data: JsonObject };
 
-/** Who calls, for decisions and the audit log. Never holds the token itself. */
+/** The caller's identity, for authorization and the audit log. It never contains the token's secret. */
 export interface Caller {
 	readonly tokenId: string;
 	readonly tokenName: string;
 	readonly role: Role;
-	/** Id of the dashboard session that calls in the name of the token. */
+	/** The ID of the dashboard session, if the call comes from one. */
 	readonly session?: string;
 }
 
-/** Travels with every call. `signal` aborts when the time limit passes or the client goes away. */
+/** The context of a call. `signal` aborts when the time limit passes or the client disconnects. */
 export interface CallContext {
 	readonly caller: Caller;
 	readonly signal: AbortSignal;

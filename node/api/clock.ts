@@ -1,4 +1,4 @@
-/** Wall clock of the RPC: Unix time in ms. Tests pass one they move by hand. */
+/** A wall clock in Unix milliseconds. Tests substitute one that they control. */
 export interface Clock {
 	nowMs(): number;
 }

@@ -1,28 +1,38 @@
-/** Schemas that several areas of the admin RPC share. */
+/**
+ * Schemas that several areas of the admin RPC share.
+ *
+ * Validation, TypeScript types and the OpenAPI document are all derived from the schemas in node/api. Times
+ * are ISO 8601 in UTC. Sizes are in bytes and durations in seconds, unless the name says otherwise.
+ * Parameters reject unknown keys. Results are parsed before they are sent, so an undeclared field never
+ * reaches a client.
+ */
 
 import { z } from "zod";
 import { roles } from "./roles.ts";
 
 export const role = z.enum(roles);
 
-/** A name that people type and files carry: of a federation, data set or token. */
+/** The name of a federation, dataset or token. It is safe to use in file names. */
 export const shortName = z
 	.string()
-	.regex(/^[a-z0-9][a-z0-9._-]{0,62}$/, "must be 1-63 of a-z 0-9 . _ - and begin with a letter or digit");
+	.regex(
+		/^[a-z0-9][a-z0-9._-]{0,62}$/,
+		"must be 1 to 63 lowercase letters, digits, dots, underscores or hyphens, and begin with a letter or digit",
+	);
 
 export const peerId = z.string().min(1).max(128);
 
 export const time = z.iso.datetime();
 
-/** Any JSON object; its own schema lives with the protocol that reads it. */
+/** Any JSON object. The code that consumes it validates its contents. */
 export const jsonObject = z.record(z.string(), z.unknown());
 
 export const count = z.int().nonnegative();
 
-/** This node and a peer cannot work together before one of them has upgraded. */
+/** Present if this node or a peer must upgrade before the two can work together. */
 export const upgradeNeeded = z.object({
 	who: z.enum(["peer", "self"]),
-	/** What the newer of the two runs, e.g. `althing 0.2.0`: that or a later release is needed. */
+	/** The newer side's software, such as `althing 0.2.0`. The other side needs that release or a later one. */
 	to: z.string(),
 });
 
@@ -34,7 +44,7 @@ export const chargedForAnswer = z.object({
 export type Role = z.infer<typeof role>;
 export type JsonObject = z.infer<typeof jsonObject>;
 
-/** RFC 9457 problem document, with the dotted error code and its facts beside it. */
+/** An RFC 9457 problem document, extended with the dotted error code and its facts. */
 export const problemDocument = z.object({
 	type: z.string(),
 	title: z.string(),
@@ -44,7 +54,7 @@ export const problemDocument = z.object({
 	facts: z.record(z.string(), z.unknown()),
 });
 
-/** One entry of the event stream. `id` grows by one; `type` is dotted, e.g. `job.round`. */
+/** One event of the event stream. IDs are consecutive, and `type` is dotted, such as `job.round`. */
 export const nodeEvent = z.object({
 	id: count,
 	at: time,

@@ -1,18 +1,18 @@
 /**
- * Types of events that clients act on; others are shown as they are.
+ * The event types that clients interpret. Clients display other events unchanged.
  *
- * | type | data |
+ * | Type | Data |
  * |---|---|
  * | `job.round` | a {@link RoundView}: a round was agreed |
  * | `job.evaluated` | a {@link RoundView} and `message`: the final model was evaluated |
- * | `job.state` | `{ state, reason? }`: the job changed its state |
- * | `job.stage` | `{ round, attempt, stage }`: a phase of the aggregation began |
- * | `compliance.control` | `{ control, state, before, message }`: a control changed its state |
- * | `alert.firing`, `alert.resolved` | `{ alert }`: its id; `alert.list` has the rest |
- * | `alert.delivery` | `{ route, delivered }`: an attempt has ended |
- * | `stream.gap` | `{ requested, oldest }`: events between the two are gone |
+ * | `job.state` | `{ state, reason? }`: the job changed state |
+ * | `job.stage` | `{ round, attempt, stage }`: an aggregation phase began |
+ * | `compliance.control` | `{ control, state, before, message }`: a control changed state |
+ * | `alert.firing`, `alert.resolved` | `{ alert }`: the alert's ID; `alert.list` has the details |
+ * | `alert.delivery` | `{ route, delivered }`: a delivery attempt finished |
+ * | `stream.gap` | `{ requested, oldest }`: the events between these IDs were lost |
  *
- * Any other `job.*`, `federation.*`, `peer.*` or `opening.*` event carries a sentence in `data.message`.
+ * Every other `job.*`, `federation.*`, `peer.*` or `opening.*` event has a sentence in `data.message`.
  */
 
 import type { NodeEvent } from "./call.ts";

@@ -1,2 +1,2 @@
-/** Roles of the admin RPC, apart from the schemas so that the command line starts without them. */
+/** The roles of the admin RPC. Kept apart from the schemas so that the CLI starts without loading them. */
 export const roles = ["admin", "data_scientist", "privacy_officer", "auditor"] as const;

@@ -23,7 +23,10 @@ import type { InboxService } from "./operations/inbox.ts";
 import type { MlflowService } from "./operations/mlflow.ts";
 import type { NodeService, PeerService } from "./operations/node.ts";
 
-/** Everything the daemon brings to `createRpcServer`. */
+/**
+ * The daemon implements these services, and tests pass fakes. Parameters arrive validated. A service throws
+ * an `AlthingError`, whose code determines the HTTP status (http/problems.ts).
+ */
 export interface Services {
 	readonly node: NodeService;
 	readonly federation: FederationService;

@@ -1,4 +1,4 @@
-/** What the audit log says of the node as a whole, from its start to its stop. */
+/** Audit log entries about the node itself: start, stop, failures, backups and peer faults. */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { codeOf, hasCode } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
@@ -26,10 +26,10 @@ interface NodeEntriesOptions {
 	readonly onFatal: (error: unknown) => void;
 }
 
-/** Whoever repeats something all day long causes 144 entries. */
+/** Repeated events are counted and flushed at this interval, so each adds at most 144 entries a day. */
 const REPEATS_MS = 600_000;
 const BACKUP_NOTES_MS = 10_000;
-/** Work that was under way may add a few entries after `node.stopped`. */
+/** Work in progress may add a few entries after `node.stopped`. */
 const LAST_ENTRIES = 64;
 
 export class NodeEntries {
@@ -76,7 +76,10 @@ export class NodeEntries {
 		);
 	}
 
-	/** A log that begins on an older store says which data sets there were by then, even if its first start failed. */
+	/**
+	 * Records the datasets of a store that predates the audit log. This also works if the first start with a
+	 * log failed.
+	 */
 	async foundDatasets(datasets: Pick<Datasets, "list" | "require">): Promise<void> {
 		if (await this.#has("data.added")) return;
 		const found = (await datasets.list()).map(({ name }) => datasets.require(name));
@@ -85,13 +88,13 @@ export class NodeEntries {
 		);
 	}
 
-	/** And which charter. */
+	/** Records the charter of a store that predates the audit log. */
 	async foundCharter(chain: CharterChain | undefined): Promise<void> {
 		if (chain !== undefined && !(await this.#has("charter.changed")))
 			await this.#log.append(charterChanged(chain.federationId, chain.head));
 	}
 
-	/** @returns undefined for an event that blames nobody */
+	/** Records an event that blames a peer. Returns undefined for any other event. */
 	blamed({
 		type,
 		job,
@@ -112,11 +115,11 @@ export class NodeEntries {
 		this.#repeats.note(() => ({ type: "store.damaged", facts: { part } })).catch(this.#options.onFatal);
 	}
 
-	/** The first error alone: the others follow from it. */
+	/** Records only the first fatal error, because later ones follow from it. */
 	failed(error: unknown): void {
 		if (this.#hasFailed) return;
 		this.#hasFailed = true;
-		// It may be the journal that has failed.
+		// The journal itself may have failed.
 		this.#log.append({ type: "node.failed", facts: { code: codeOf(error) } }).catch(() => undefined);
 	}
 
@@ -134,7 +137,8 @@ export class NodeEntries {
 		try {
 			return (await this.#log.latest(1, { types: [type] })).length > 0;
 		} catch (error) {
-			// Only a tile with such an entry is read. Its damage is for a verification to tell, and stops no start.
+			// Only tiles with such an entry are read. Damage to one is reported by verification and must not
+			// prevent start-up.
 			if (hasCode(error, "store.corrupt")) return true;
 			throw error;
 		}

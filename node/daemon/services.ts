@@ -1,3 +1,4 @@
+/** Assembles the services of the admin RPC from the daemon's running parts. */
 import { Evaluations } from "../analysis/evaluation/evaluations.ts";
 import { Forecasts } from "../analysis/evaluation/forecasts.ts";
 import { Queries } from "../analysis/queries/queries.ts";
@@ -48,9 +49,9 @@ export function servicesOf(
 	return {
 		node: {
 			status,
-			// After the answer has gone out: the RPC is the first to stop.
+			// Delayed so that the response is sent before the RPC server stops.
 			stop: async ({ caller }) => {
-				setTimeout(() => node.stop(`asked to with token ${caller.tokenName}`), 50);
+				setTimeout(() => node.stop(`requested with token ${caller.tokenName}`), 50);
 				return { drainSeconds: config.jobs.drainSeconds };
 			},
 			doctor: () => examined(node, parts),

@@ -19,7 +19,7 @@ import type { Services } from "../api/services.ts";
 import type { CallEntries } from "./auditEntries.ts";
 import type { DashboardOnDemand } from "./dashboard/onDemand.ts";
 import type { EventHub } from "./events.ts";
-import { withoutOwnFigures } from "./exactValues.ts";
+import { withoutLocalMetrics } from "./exactValues.ts";
 import {
 	Access,
 	type AccessOptions,
@@ -177,7 +177,7 @@ export class RpcApp {
 					after,
 					job: request.url.searchParams.get("job") ?? undefined,
 				});
-				return caller.role === "data_scientist" ? mapped(followed, withoutOwnFigures) : followed;
+				return caller.role === "data_scientist" ? mapped(followed, withoutLocalMetrics) : followed;
 			},
 			mayContinue: () => this.#access.holds(caller, request, listener),
 			signal: AbortSignal.any([request.signal, stopping]),

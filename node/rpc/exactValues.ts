@@ -34,7 +34,7 @@ export function withRoundedRecords(trainer: TrainerView): TrainerView {
 }
 
 /** Reports only the clipping bound. The largest observed contribution depends on individual records. */
-export function withBoundAlone({ norm }: { readonly norm: number }): { norm: number; largest: number } {
+export function withBoundOnly({ norm }: { readonly norm: number }): { norm: number; largest: number } {
 	return { norm, largest: norm };
 }
 
@@ -59,6 +59,6 @@ export function withoutOwnEvaluation(model: ModelDetail): ModelDetail {
 	return { ...model, personal: { id, ...(rounds === undefined ? {} : { rounds }) } };
 }
 
-export function withoutOwnFigures(event: NodeEvent): NodeEvent {
+export function withoutLocalMetrics(event: NodeEvent): NodeEvent {
 	return event.type === "job.round" ? { ...event, data: withoutOwnLoss(event.data) } : event;
 }

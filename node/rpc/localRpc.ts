@@ -8,7 +8,7 @@ import type { Role } from "../api/common.ts";
 import type { LocalMethods, LocalRpc } from "../api/localRpc.ts";
 import type { Services } from "../api/services.ts";
 import type { EventHub } from "../rpc/events.ts";
-import { withoutOwnFigures } from "../rpc/exactValues.ts";
+import { withoutLocalMetrics } from "../rpc/exactValues.ts";
 import { methods } from "../rpc/methods/index.ts";
 import { type Method, permits } from "../rpc/registry.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
@@ -36,7 +36,7 @@ export function localRpc({ services, tokens, events }: ServedRpc, role: Role, si
 		},
 		async *events(until, filter) {
 			for await (const event of events.follow(until, filter))
-				yield isScientist ? withoutOwnFigures(event) : event;
+				yield isScientist ? withoutLocalMetrics(event) : event;
 		},
 		async modelFiles(params) {
 			permitted("model.export");

@@ -1,11 +1,11 @@
-/** What the admin RPC says of checkpoints and witnesses. */
+/** Checkpoints, witnesses and proofs of the audit log. */
 
 import { z } from "zod";
 import { alarmReason } from "../../../src/audit/entryTypes/checkpoints.ts";
 import type { CallContext } from "../call.ts";
 
 const note = z.string().describe("A signed note: c2sp.org/tlog-checkpoint");
-const required = z.int().describe("Cosignatures that the federation's policy demands");
+const required = z.int().describe("The number of cosignatures that the federation's policy requires");
 
 export const checkpointView = z.object({ size: z.int(), note, cosignatures: z.int(), required });
 
@@ -16,11 +16,11 @@ const alarmView = z.object({
 	at: z.iso.datetime(),
 	known: note,
 	shown: note,
-	logKeys: z.array(z.string()).describe("That signed the two"),
+	logKeys: z.array(z.string()).describe("The keys that signed the two checkpoints"),
 });
 
 export const witnessingView = z.object({
-	size: z.int().describe("Entries of this node's log"),
+	size: z.int().describe("The number of entries in this node's log"),
 	signedSize: z.int(),
 	required,
 	logs: z.array(
@@ -31,7 +31,9 @@ export const witnessingView = z.object({
 			member: z.boolean(),
 			cosignedSize: z
 				.int()
-				.describe("Entries that this node has cosigned; of its own log, that a quorum has"),
+				.describe(
+					"The number of entries that this node has cosigned or, for its own log, that a quorum has cosigned",
+				),
 			alarm: alarmView.optional(),
 		}),
 	),
@@ -40,7 +42,7 @@ export const witnessingView = z.object({
 export const verificationView = z.object({
 	holds: z.boolean(),
 	size: z.int(),
-	checkpoints: z.int().describe("How many were found to match the entries"),
+	checkpoints: z.int().describe("The number of checkpoints that match the entries"),
 	flaw: z.object({ code: z.string(), message: z.string() }).optional(),
 });
 

@@ -1,4 +1,4 @@
-/** Controls in the admin RPC. src/compliance/assessment.ts says what an assessment's fields mean. */
+/** Compliance controls. src/compliance/assessment.ts documents the fields of an assessment. */
 
 import { z } from "zod";
 import type { FactsOf } from "../../../src/audit/entry.ts";
@@ -26,7 +26,10 @@ export const statusRequest = scope.extend({
 		.default([...LAWS]),
 });
 export const liveStatusRequest = statusRequest.extend({
-	observe: z.boolean().optional().describe("False: take recent observations of files and peers as they are."),
+	observe: z
+		.boolean()
+		.optional()
+		.describe("If false, reuse recent observations of files and peers instead of making new ones."),
 });
 export const attestRequest = z.strictObject({
 	attestation: name,
@@ -38,9 +41,9 @@ export const agreementRequest = z.strictObject({ member: name, ...agreementSchem
 export const reviewRequest = z.strictObject({ through: index, ...documentSchema.shape });
 export const recordsRequest = z.strictObject({
 	kind: z.enum(RECORD_KINDS),
-	/** A job's id, or its beginning. */
+	/** A job ID or a prefix of one. */
 	job: name.optional(),
-	/** `next` of the page before. */
+	/** The `next` value of the previous page. */
 	after: name.optional(),
 	limit: z.int().min(1).max(1000).default(200),
 });
@@ -56,7 +59,7 @@ export const attestationView = z.object({
 	filed: signed.extend({ role: text, expiresAt: time, ...documentSchema.shape }).optional(),
 });
 
-/** No tuple, which the generated clients have no type for. */
+/** An array instead of a tuple, because the generated clients have no tuple type. */
 const entryRange = z.array(index).length(2) as unknown as z.ZodType<EntryRange, EntryRange>;
 
 const checkView = z.object({
@@ -105,7 +108,7 @@ export const assessmentView = z.object({
 });
 
 export const recordPage = z.object({
-	/** With the fields of node/store/records.ts, by which the store has checked them. */
+	/** The store has already validated these records against node/store/records.ts. */
 	records: z.array(z.looseObject({ id: text })),
 	/** Absent on the last page. */
 	next: text.optional(),

@@ -1,4 +1,7 @@
-/** The records that callers can read, apart from the schemas so that the command line starts without them. */
+/**
+ * The kinds of stored records that callers can read. Kept apart from the schemas so that the CLI starts
+ * without loading them.
+ */
 export const RECORD_KINDS = [
 	"jobs",
 	"budgets",

@@ -14,7 +14,7 @@ export interface NewRequest extends Pick<FactsOf<"request.received">, "law" | "r
 }
 
 export interface Erased {
-	/** The dataset, and the others of its budget account. */
+	/** The dataset, and the other datasets in its budget account. */
 	readonly removed: string[];
 	readonly stopped: string[];
 	readonly jobs: AffectedJob[];
@@ -22,7 +22,10 @@ export interface Erased {
 
 export interface Retraining {
 	readonly job: string;
-	/** Hash of the model to go on from, or `random`. Default: the job's own start, or what has replaced it. */
+	/**
+	 * The hash of the starting model, or `random`. Defaults to the job's original starting model or its
+	 * replacement.
+	 */
 	readonly start?: string | undefined;
 }
 

@@ -7,9 +7,9 @@ import type { CallContext } from "../call.ts";
 
 export const fileChoice = z.object({
 	format: z.enum(REPORT_FORMATS).default("html"),
-	/** Of CSV; default `controls`. */
+	/** The table to export as CSV. Defaults to `controls`. */
 	table: z.enum(CSV_TABLES).optional(),
-	/** Of the log's first so many entries; default all. */
+	/** Covers only the first `logSize` entries. Defaults to the whole log. */
 	logSize: z.int().min(1).optional(),
 });
 

@@ -1,4 +1,6 @@
-/** How a plan may divide a budget, apart from the schemas so that the command line starts without them. */
+/**
+ * Strategies for dividing a budget. Kept apart from the schemas so that the CLI starts without loading them.
+ */
 export const allocationStrategies = [
 	"uniform",
 	"increasing",

@@ -1,4 +1,4 @@
-/** The shapes of privacy budgets on the admin RPC; see schemas.ts. */
+/** Privacy budgets: accounts, charges, reports and audits. */
 
 import { z } from "zod";
 import { shownSchema } from "../../../src/privacy/budget/proof/proof.ts";
@@ -15,15 +15,15 @@ const time = z.iso.datetime();
 const count = z.int().nonnegative();
 const epsilon = z.number().positive().finite();
 const delta = z.number().gt(0).lt(1);
-/** A figure that may be beyond every bound: then it is left out. */
+/** An epsilon, omitted if it is infinite. */
 const stated = z.number().nonnegative().optional();
 
-/** A data set's name, a job's id, or a name given when the account was opened. */
+/** A dataset name, a job ID, or the name given when the account was opened. */
 export const accountName = z
 	.string()
 	.regex(
 		/^[a-zA-Z0-9][a-zA-Z0-9._/-]{0,199}$/,
-		"must be 1-200 of letters, digits and . _ - / and begin with a letter or digit",
+		"must be 1 to 200 letters, digits, dots, underscores, hyphens or slashes, and begin with a letter or digit",
 	);
 export const analystName = z.string().min(1).max(256);
 
@@ -31,20 +31,23 @@ export const budgetAccount = z.object({
 	account: z.string(),
 	kind: accountKindSchema,
 	parent: z.string().optional(),
-	/** Limits. */
+	/** The account's limits. */
 	epsilon,
 	delta,
 	composition: compositionSchema,
 	children: childrenSchema,
-	/** Spent in the present period, as enforced; absent where no finite figure is proven. */
+	/** The enforced spending in the current period. Absent if no finite bound is proven. */
 	epsilonSpent: stated,
-	/** How it is proven: `rdp-filter` holds whatever was chosen from earlier outputs. */
+	/** The accounting method. `rdp-filter` is valid even when parameters are chosen adaptively. */
 	method: z.string(),
 	epsilonDelegated: z.number().nonnegative(),
 	epsilonRemaining: z.number().nonnegative(),
-	/** Over all periods: no renewal resets it. */
+	/** The total over all periods. Renewals do not reset it. */
 	epsilonLifetime: stated,
-	/** Jobs with an exact disclosure that have started on its datasets, in all periods. No epsilon bounds them. */
+	/**
+	 * The number of jobs with an exact disclosure that have started on the account's datasets, in all periods.
+	 * Epsilon does not cover them.
+	 */
 	exactResults: count.optional(),
 	period: z.object({ number: count, startedAt: time, endsAt: time.optional() }),
 	delegated: z.boolean(),
@@ -59,10 +62,13 @@ export const budgetAccount = z.object({
 export const budget = budgetAccount.extend({
 	/** The account's name. */
 	dataset: z.string(),
-	/** Spent in the period if all its parameters were fixed in advance; tightest where one account was asked for. */
+	/**
+	 * The period's spending if all parameters had been fixed in advance. The bound is tightest when a single
+	 * account is requested.
+	 */
 	epsilonPlanned: stated,
 	chargeCount: count,
-	/** The latest thousand, oldest first; reports cover all. */
+	/** The latest 1,000 charges, oldest first. Reports cover all charges. */
 	charges: z.array(
 		z.object({
 			at: time,
@@ -72,11 +78,11 @@ export const budget = budgetAccount.extend({
 			partition: partitionSchema,
 			state: z.enum(["released", "refunded", "held"]),
 			analyst: z.string().optional(),
-			/** Total spent at the budget's delta once this charge was made. */
+			/** The total spent after this charge, at the budget's delta. */
 			epsilonAfter: stated,
 		}),
 	),
-	/** Decisions about the account, oldest first; absent unless one account was asked for. */
+	/** Changes to the account, oldest first. Present only when a single account is requested. */
 	changes: z.array(z.object({ at: time, by: z.string(), change: z.string() })).optional(),
 });
 
@@ -107,7 +113,11 @@ export const budgetReportQuery = z.strictObject({
 	mechanism: z.string().min(1).max(64).optional(),
 	since: time.optional(),
 	until: time.optional(),
-	latestJobs: z.int().min(1).optional().describe("only so many jobs and questions: those charged last"),
+	latestJobs: z
+		.int()
+		.min(1)
+		.optional()
+		.describe("Include only this many of the most recently charged jobs and queries"),
 });
 
 export const budgetReport = z.object({
@@ -115,9 +125,9 @@ export const budgetReport = z.object({
 		z.object({
 			dataset: z.string(),
 			job: z.string(),
-			/** Whose job or question it was: an organization, or an access token of this node. */
+			/** The owner of the job or query: an organization, or one of this node's access tokens. */
 			spender: z.string().optional(),
-			/** Name of the job, or what kind of question it was. */
+			/** The job's name, or the kind of query. */
 			purpose: z.string().optional(),
 			mechanism: z.string(),
 			partition: partitionSchema,
@@ -127,7 +137,7 @@ export const budgetReport = z.object({
 			refunded: count,
 			firstAt: time,
 			lastAt: time,
-			/** Of these charges alone, composed as planned; they do not add up over rows. */
+			/** The non-adaptive composition of this row's charges. Epsilons of different rows must not be added. */
 			epsilon: stated,
 			method: z.string(),
 			/** The delta that epsilon is stated at. */
@@ -139,7 +149,10 @@ export const budgetReport = z.object({
 			metrics: z.record(z.string(), z.unknown()),
 		}),
 	),
-	/** Of the data sets in the rows, over their whole present period: the guarantee, and what a plan fixed in advance would state. */
+	/**
+	 * Totals for each dataset in the rows, over its whole current period: the enforced guarantee, and the bound
+	 * for a plan fixed in advance.
+	 */
 	totals: z.array(
 		z.object({
 			dataset: z.string(),
@@ -153,16 +166,16 @@ export const budgetReport = z.object({
 
 export const budgetStatementRequest = z.strictObject({
 	account: accountName,
-	/** What is said that the limit is at most; the limit itself where absent. */
+	/** The public upper bound on the limit. Defaults to the limit itself. */
 	ceiling: epsilon.optional(),
-	/** Jobs whose charges are shown, by their ids or the start of them. */
+	/** The IDs or ID prefixes of jobs whose charges are revealed. */
 	show: z.array(z.string().min(1).max(256)).max(1000).default([]),
 });
 
 /** A mechanism and its parameters (src/privacy/accounting/events.ts). */
 const event = z.unknown();
 
-/** To be proven by whoever asked: the openings are secret. */
+/** A signed budget statement, from which the caller builds the proof. The openings are secret. */
 export const statedBudget = z.object({
 	statement: statementSchema.extend({ reference: event }),
 	signature: z.string(),
@@ -170,13 +183,13 @@ export const statedBudget = z.object({
 	openings: z.object({ entries: z.array(openingSchema), limit: openingSchema }),
 });
 
-/** By which budgets are renewed and expire. */
+/** The time that budget renewal and expiry use. */
 export const budgetTime = z.object({
-	/** What the node's clock says. */
+	/** The node's clock. */
 	clock: z.iso.datetime(),
-	/** What renewals go by. */
+	/** The time that renewals use. */
 	trusted: z.iso.datetime(),
-	/** Whether the clock is so far ahead that somebody has to confirm it before a budget is renewed by it. */
+	/** Whether the clock has jumped so far ahead that it must be confirmed before it can renew a budget. */
 	jumped: z.boolean(),
 });
 
@@ -212,13 +225,16 @@ export type StatedBudget = z.infer<typeof statedBudget>;
 export type BudgetTime = z.infer<typeof budgetTime>;
 
 export interface BudgetService {
-	/** All data sets', or one account's with its charges. Throws `budget.not_found`. */
+	/** Returns the budgets of all datasets, or one account with its charges. Throws `budget.not_found`. */
 	show(params: { dataset?: string | undefined }, context: CallContext): Promise<Budget[]>;
-	/** Every account, each after the one above it. */
+	/** Returns all accounts, parents before their children. */
 	tree(context: CallContext): Promise<BudgetAccount[]>;
-	/** Throws `budget.below_spent` when the new limit is under what is spent. */
+	/** Throws `budget.below_spent` if the new limit is below the amount spent. */
 	set(params: BudgetLimits, context: CallContext): Promise<Budget>;
-	/** The changes below throw `budget.not_found` for an unknown account, and where a rule of the tree forbids them. */
+	/**
+	 * This and the following changes throw `budget.not_found` for an unknown account, and other `budget.*`
+	 * errors if they would break a rule of the account tree.
+	 */
 	open(params: BudgetOpening, context: CallContext): Promise<BudgetAccount>;
 	place(params: { account: string; parent: string }, context: CallContext): Promise<BudgetAccount>;
 	delegate(
@@ -230,16 +246,16 @@ export interface BudgetService {
 	unfreeze(params: { account: string }, context: CallContext): Promise<BudgetAccount>;
 	expire(params: { account: string; expiresAt: string }, context: CallContext): Promise<BudgetAccount>;
 	renew(params: { account: string }, context: CallContext): Promise<BudgetAccount>;
-	/** Without `epsilon` the analyst's limit is lifted. */
+	/** Omitting `epsilon` removes the analyst's limit. */
 	limit(
 		params: { account: string; analyst: string; epsilon?: number | undefined },
 		context: CallContext,
 	): Promise<BudgetAccount>;
 	report(params: BudgetReportQuery, context: CallContext): Promise<BudgetReport>;
-	/** What is said of a data set's budget to people who may not see it, and what proofs about it are made of. */
+	/** Returns a statement about a dataset's budget for outsiders, with the inputs for its proof. */
 	state(params: BudgetStatementRequest, context: CallContext): Promise<StatedBudget>;
 	clock(context: CallContext): Promise<BudgetTime>;
 	confirmClock(context: CallContext): Promise<BudgetTime>;
-	/** Replays the journal against what was executed. */
+	/** Replays the journal and compares charges with executions. */
 	audit(context: CallContext): Promise<BudgetAudit>;
 }

@@ -8,7 +8,7 @@ import { count, jsonObject, shortName, time } from "../common.ts";
 export const dataset = z.object({
 	name: shortName,
 	path: z.string(),
-	/** Name of the catalog description, or `inline`. */
+	/** The name of the catalog schema, or `inline`. */
 	description: z.string(),
 	rows: count,
 	heldOutRows: count,
@@ -17,9 +17,9 @@ export const dataset = z.object({
 	classes: count.optional(),
 	/** The sheet that is read, if the file is an Excel workbook. */
 	sheet: z.string().optional(),
-	/** Whether its records are read in passes and never held in memory. */
+	/** Whether the records are streamed instead of held in memory. */
 	streamed: z.boolean().optional(),
-	/** Whether it was declared as de-identified by HIPAA's safe harbor. */
+	/** Whether the data was declared de-identified under HIPAA Safe Harbor. */
 	safeHarbor: z.boolean().optional(),
 	addedAt: time,
 });
@@ -31,19 +31,19 @@ const columnFormat = z.object({
 });
 
 export const datasetDetail = dataset.extend({
-	/** It is being read for the first time: not registered yet, and counts are missing. */
+	/** True during the first read. The dataset is not registered yet, and its counts are missing. */
 	reading: z.boolean().optional(),
 	columns: z.array(z.object({ name: z.string(), kind: z.string() })),
-	/** Public description of its records: bounds, classes, categories. */
+	/** The public schema: bounds, classes and categories. */
 	records: jsonObject.optional(),
 	jobs: z.array(z.string()),
-	/** What the operator stated about its formats: for all columns, and under `formats` for single ones. */
+	/** The formats that the operator declared, for all columns and, under `formats`, per column. */
 	stated: columnFormat.extend({ formats: z.record(z.string(), columnFormat).optional() }).optional(),
-	/** The formats that its columns are read with: for the operator, and nobody else. */
+	/** The format used to read each column. Shown only to the operator. */
 	formats: z.array(columnFormat.extend({ column: z.string() })).optional(),
-	/** What may go wrong with it, and what to do. */
+	/** Possible problems with the dataset, and their remedies. */
 	warnings: z.array(z.string()).optional(),
-	/** What reading it found, in exact counts: for the operator who registers it, and nobody else. */
+	/** Exact counts from the first read. Shown only to the operator who registers the dataset. */
 	summary: z
 		.object({
 			rows: count,
@@ -52,14 +52,14 @@ export const datasetDetail = dataset.extend({
 					name: z.string(),
 					kind: z.string(),
 					missing: count,
-					/** Cells whose text means nothing in such a column, and the first record with one. */
+					/** The number of cells that cannot be parsed, and the first record that has one. */
 					unreadable: count,
 					firstUnreadable: count.optional(),
-					/** Cells beyond the public bounds, or outside the public list. */
+					/** The number of cells outside the public bounds or list of values. */
 					outside: count,
-					/** Whether the bounds make one value of several. */
+					/** Whether clamping to the bounds collapses different values into one. */
 					flattened: z.boolean(),
-					/** Where the first such cells are: `lines 4, 9`, or `records 3, 8` in a source without lines. */
+					/** The first such cells: `lines 4, 9`, or `records 3, 8` for a source without lines. */
 					where: z
 						.object({ missing: z.string(), unreadable: z.string(), outside: z.string() })
 						.partial()
@@ -75,7 +75,9 @@ export type Dataset = z.infer<typeof dataset>;
 export type DatasetDetail = z.infer<typeof datasetDetail>;
 
 export interface DataService {
-	/** `description` is a catalog name or the description itself. Reads the file once to check it. */
+	/**
+	 * Registers a dataset after reading it once. `description` is a schema or the name of one in the catalog.
+	 */
 	add(
 		params: { name: string; path: string; description: string | JsonObject },
 		context: CallContext,
@@ -83,6 +85,6 @@ export interface DataService {
 	list(context: CallContext): Promise<Dataset[]>;
 	/** Throws `data.not_found`, as `remove` does. */
 	show(params: { name: string }, context: CallContext): Promise<DatasetDetail>;
-	/** Forgets the data set, never the file; what was spent of its budget stays on record. */
+	/** Unregisters the dataset. The file and the record of its spent budget are kept. */
 	remove(params: { name: string }, context: CallContext): Promise<void>;
 }

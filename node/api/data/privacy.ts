@@ -1,4 +1,7 @@
-/** The shapes of the planning and auditing methods. Multipliers are standard deviations over L2 sensitivity. */
+/**
+ * Privacy planning and empirical privacy audits. A noise multiplier is the standard deviation divided by the
+ * L2 sensitivity.
+ */
 
 import { z } from "zod";
 import type { CallContext } from "../call.ts";
@@ -9,7 +12,7 @@ const positive = z.number().positive().finite();
 const probability = z.number().gt(0).lte(1);
 const rounds = z.int().min(1).max(10_000_000);
 const target = { epsilon: positive.max(1000), delta: z.number().gt(0).lt(1) };
-/** Infinity, which JSON does not have, is left out. */
+/** Infinite values are omitted, because JSON cannot represent them. */
 const nonnegative = z.number().nonnegative();
 
 const strategy = z.enum(allocationStrategies);
@@ -17,7 +20,7 @@ const strategy = z.enum(allocationStrategies);
 export const planRequest = z.strictObject({
 	...target,
 	strategy: strategy.default("optimal"),
-	/** Of the geometric strategy: each round's share of the budget over that of the round before. */
+	/** For the geometric strategy: the ratio between the budget shares of consecutive rounds. */
 	ratio: positive.default(1.05),
 	phases: z
 		.array(
@@ -25,7 +28,7 @@ export const planRequest = z.strictObject({
 				name: z.string().min(1).max(63),
 				rounds: rounds.default(1),
 				samplingProbability: probability.default(1),
-				/** In the units that the noise is counted in. */
+				/** In the same units as the noise. */
 				sensitivity: positive.default(1),
 				/** Utility lost per round for each unit of noise variance. */
 				weight: positive.default(1),
@@ -42,7 +45,7 @@ export const allocation = z.object({
 			rounds,
 			noiseMultiplier: positive,
 			sigma: positive,
-			/** What the phase would cost alone; phases' figures do not add up. */
+			/** The cost of this phase in isolation. Epsilons of different phases must not be added. */
 			epsilonAlone: nonnegative,
 		}),
 	),
@@ -51,7 +54,7 @@ export const allocation = z.object({
 	loss: nonnegative,
 });
 
-/** A round of private training: Poisson sample, Gaussian noise. */
+/** Rounds of DP-SGD with Poisson sampling and Gaussian noise. */
 export const roundsRequest = z.strictObject({
 	dataset: shortName,
 	samplingProbability: probability,
@@ -64,15 +67,15 @@ export const cost = z.object({
 	before: nonnegative,
 	after: nonnegative,
 	cost: nonnegative,
-	/** In the data set's account and every one above. */
+	/** Whether the rounds fit in the dataset's account and in all of its ancestors. */
 	fits: z.boolean(),
-	/** Rounds of this kind that the data set's account has room for. */
+	/** The maximum number of such rounds that fit in the dataset's account. */
 	largestRounds: z.int().nonnegative(),
 });
 
 export const forecastRequest = z.strictObject({
 	dataset: shortName,
-	/** The past that stands for the future. */
+	/** The recent period from which spending is extrapolated. */
 	windowDays: z
 		.number()
 		.min(1 / 24)
@@ -81,7 +84,7 @@ export const forecastRequest = z.strictObject({
 });
 
 export const forecastView = z.object({
-	/** Less what is delegated. */
+	/** The limit, minus any delegated budget. */
 	epsilonLimit: nonnegative,
 	epsilonSpent: nonnegative,
 	recentCharges: z.int().nonnegative(),
@@ -90,34 +93,34 @@ export const forecastView = z.object({
 	course: z.array(z.object({ at: time, epsilon: nonnegative })),
 });
 
-/** Data sets that were not charged in the window, or last beyond the horizon, are left out. */
+/** Omits datasets that were not charged in the window or whose budget lasts beyond the horizon. */
 export const exhaustion = z.object({
 	accounts: z.array(
 		z.object({
 			account: z.string(),
 			exhaustedAt: time,
-			limitedBy: z.string().optional().describe("the account above it whose limit is reached first"),
+			limitedBy: z.string().optional().describe("The ancestor account whose limit is reached first"),
 		}),
 	),
 });
 
 export const optimizeRequest = z.strictObject({
 	...target,
-	/** Over all sites: public, or a public estimate. */
+	/** The total over all organizations. It must be public, or a public estimate. */
 	records: z.int().min(1).max(1e12),
 	parameters: z.int().min(1).max(1e9),
-	/** Noise-to-signal ratio wanted at most. */
+	/** The maximum acceptable noise-to-signal ratio. */
 	utilityLimit: positive.default(1),
 	clipping: z
 		.array(z.strictObject({ norm: positive, signal: positive }))
 		.min(1)
 		.max(16)
 		.default([{ norm: 1, signal: 0.3 }]),
-	/** Gradients of single records over the whole job, at most; default 100 passes over the records. */
+	/** The maximum number of per-example gradients in the whole job. Defaults to 100 epochs. */
 	largestWork: positive.optional(),
 	samplingProbabilities: z.array(probability).min(1).max(16).default([0.001, 0.005, 0.02, 0.1, 0.5]),
 	rounds: z.array(rounds).min(1).max(16).default([30, 100, 300, 1000, 3000]),
-	/** Epsilons for which the best setting is listed, too. */
+	/** Additional epsilons for which to find the best setting. */
 	frontier: z.array(positive.max(1000)).max(16).default([]),
 });
 
@@ -132,27 +135,30 @@ const setting = z.object({
 export const optimization = z.object({
 	best: setting,
 	meetsLimit: z.boolean(),
-	/** Above 1: the limit is missed by this factor. */
+	/** If greater than 1, the factor by which the limit is missed. */
 	excess: nonnegative,
-	/** What would meet the limit, everything else kept. */
+	/** The record count or epsilon that would meet the limit, with everything else unchanged. */
 	wouldMeet: z.object({ records: z.int(), epsilon: positive.optional() }).optional(),
-	/** Settings that no other beats in epsilon and noise. */
+	/** The Pareto frontier of epsilon and noise. */
 	frontier: z.array(setting.extend({ epsilon: positive })),
 });
 
 export const auditRequest = z.strictObject({
 	dataset: shortName,
-	/** The job's specification; its own data set name is replaced by this one. */
+	/** The job spec. Its dataset name is replaced by `dataset`. */
 	spec: jsonObject,
-	/** Who looks: at every sum that rounds open, or at the final model alone. */
+	/** The attacker's view: every round's aggregate, or only the final model. */
 	attacker: z.enum(["sums", "model"]).default("sums"),
 	canaries: z.int().min(50).max(100_000).default(2000),
-	/** Rounds to run; default the job's, at most 200. */
+	/** The number of rounds to run. Defaults to the job's rounds, up to 200. */
 	rounds: z.int().min(1).max(10_000).optional(),
-	/** Sites assumed in the sum, all honest but `corruption`; of three or more one looks at it and knows its own noise. */
+	/**
+	 * The assumed number of participants, of which `corruption` are corrupt. With three or more, the attacker
+	 * is a participant and knows its own noise.
+	 */
 	participants: z.int().min(1).max(64).default(3),
 	corruption: z.int().min(0).max(63).default(0),
-	/** Probability of calling a sound mechanism a violation. */
+	/** The probability of reporting a violation for a correct mechanism. */
 	significance: z.number().gt(0).lt(0.5).default(0.01),
 });
 
@@ -182,7 +188,7 @@ export const auditView = z.object({
 	}),
 });
 
-/** Planning and auditing: computed on a worker thread, nothing charged. */
+/** Plans and audits on a worker thread. Nothing is charged. */
 export interface PrivacyService {
 	plan(params: z.output<typeof planRequest>, context: CallContext): Promise<z.input<typeof allocation>>;
 	/** Throws `data.not_found`, as `forecast` and `audit` do. */
@@ -191,7 +197,7 @@ export interface PrivacyService {
 		params: z.output<typeof forecastRequest>,
 		context: CallContext,
 	): Promise<z.input<typeof forecastView>>;
-	/** The forecasts of all data sets that have an end. */
+	/** Returns a forecast for each dataset whose budget will run out. */
 	exhaustion(params: { windowDays: number }, context: CallContext): Promise<z.input<typeof exhaustion>>;
 	optimize(
 		params: z.output<typeof optimizeRequest>,

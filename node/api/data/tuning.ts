@@ -5,20 +5,20 @@ import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import { chargedForAnswer, jsonObject, time } from "../common.ts";
 
-/** A tuning of a job's settings on this organization's own records. */
+/** One tuning run. */
 export const tuningView = z.object({
-	/** Under which the charge stands in the budget. */
+	/** The ID of the charge in the budget. */
 	id: z.string(),
 	dataset: z.string(),
 	state: z.enum(["running", "done", "failed"]),
 	charged: chargedForAnswer,
-	/** When the outcome is told: later than it is found, so that the time does not tell how many trials there were. */
+	/** When the result is revealed. It is delayed so that the timing does not reveal the number of trials. */
 	toldAt: time.optional(),
-	/** Absent while it runs, and where no trial was made. */
+	/** Absent while the run is in progress, or if it made no trials. */
 	chosen: z.object({ index: z.int().nonnegative(), settings: jsonObject }).optional(),
-	/** Of the chosen trial, noised. */
+	/** The noisy score of the chosen trial. */
 	score: z.number().optional(),
-	/** At 95 %, for the noise in the score and for its being the best of several. */
+	/** A 95% interval that accounts for the noise and for selecting the best of several trials. */
 	scoreInterval: z.tuple([z.number(), z.number()]).optional(),
 	/** Why it failed. */
 	reason: z.string().optional(),

@@ -1,4 +1,4 @@
-/** Shapes of the admin RPC about what is sealed to the federation, and what its key is used for. */
+/** Threshold decryption of files that are encrypted to the federation, and the log of key use. */
 
 import { z } from "zod";
 import type { CallContext } from "../call.ts";
@@ -8,19 +8,19 @@ const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * byte
 const sealedFiles = z.array(z.object({ name: z.string(), sizeBytes: z.int().nonnegative() }));
 const member = z.object({ peer: peerId, organization: z.string() });
 
-/** What is in clear of a sealed file. */
+/** The plaintext header of an encrypted file. */
 export const sealedHeading = z.strictObject({
-	/** As it was sealed, hex. */
+	/** The file's description exactly as stored, in hex. */
 	description: z
 		.string()
 		.regex(/^(?:[0-9a-f]{2})+$/)
 		.max(32_768),
 	capsule: z.strictObject({ element: hex(32), second: hex(32), proof: hex(64) }),
-	/** Whether to ask anew, should it have been refused. */
+	/** Whether to repeat a request that was refused. */
 	again: z.boolean().default(false),
 });
 
-/** An own request to open a sealed file. */
+/** One of this organization's decryption requests. */
 export const openingView = z.object({
 	id: z.string(),
 	files: sealedFiles,
@@ -28,17 +28,17 @@ export const openingView = z.object({
 	note: z.string().optional(),
 	state: z.enum(["waiting", "open", "refused"]),
 	reason: z.string().optional(),
-	/** Organizations that have to agree. */
+	/** The number of organizations that must approve. */
 	needed: z.int().nonnegative(),
 	agreed: z.array(member),
-	/** Where a person has to decide. */
+	/** Members whose manual approval is pending. */
 	waiting: z.array(member),
 	refused: z.array(member.extend({ reason: z.string() })),
-	/** Of an opened file, hex: it opens this file and nothing else. */
+	/** The file's key in hex, once it is recovered. It decrypts only this file. */
 	key: hex(32).optional(),
 });
 
-/** Another member's request, which waits for a person here. */
+/** Another member's decryption request that awaits approval here. */
 export const openingRequest = z.object({
 	id: z.string(),
 	asker: peerId,
@@ -54,9 +54,9 @@ export const keyUse = z.object({
 	id: z.string(),
 	asker: peerId,
 	organization: z.string(),
-	/** What was signed, or the files that were opened. */
+	/** The signed statement, or the decrypted files. */
 	subject: z.string(),
-	/** `policy`, or the name of the access token of whoever agreed. */
+	/** `policy`, or the name of the access token that approved. */
 	by: z.string(),
 });
 
@@ -65,7 +65,7 @@ export type OpeningView = z.infer<typeof openingView>;
 export type OpeningRequest = z.infer<typeof openingRequest>;
 export type KeyUseView = z.infer<typeof keyUse>;
 
-/** Opening what was sealed to the federation. Throws `federation.none` outside of one. */
+/** Threshold decryption. Throws `federation.none` outside a federation. */
 export interface OpeningService {
 	/** Throws `keys.none`, `seal.*`. */
 	request(params: SealedHeadingParameters, context: CallContext): OpeningView;

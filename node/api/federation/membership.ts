@@ -7,9 +7,9 @@ import { count, jsonObject, peerId, time } from "../common.ts";
 
 const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`));
 
-/** A text that the federation signed: an ordinary Ed25519 signature, for anybody to verify. */
+/** A statement signed by the federation. The signature is standard Ed25519, so anyone can verify it. */
 export const federationSignature = z.object({
-	/** As it was signed, in UTF-8. */
+	/** The exact text that was signed, as UTF-8. */
 	statement: z.string(),
 	/** 64 bytes, hex. */
 	signature: hex(64),
@@ -22,9 +22,9 @@ export const pendingRequest = z.object({
 	kind: z.enum(["join", "leave", "expel", "amend"]),
 	/** The peer the request is about. */
 	subject: peerId,
-	/** The member that made the request, or the invitation. */
+	/** The member that made the request or issued the invitation. */
 	sponsor: peerId.optional(),
-	/** For an expulsion. */
+	/** The reason for an expulsion. */
 	reason: z.string().optional(),
 	organization: z.string().optional(),
 	requestedAt: time,
@@ -34,7 +34,7 @@ export const pendingRequest = z.object({
 	/** Approvals needed for the next charter version: the quorum. */
 	approvalsNeeded: count,
 	declaration: jsonObject.optional(),
-	/** Of an amendment: each rule that would become another. */
+	/** For an amendment, the rules that would change. */
 	changes: z.array(z.string()).optional(),
 });
 
@@ -43,7 +43,7 @@ export const federationView = z.object({
 	name: z.string(),
 	charterVersion: count,
 	charterHash: z.string(),
-	/** This node's standing: a candidate waits for approval. */
+	/** This node's membership status. A candidate is waiting for approval. */
 	standing: z.enum(["member", "candidate", "former"]),
 	members: z.array(
 		z.object({ peer: peerId, organization: z.string(), connected: z.boolean(), self: z.boolean() }),
@@ -52,21 +52,21 @@ export const federationView = z.object({
 	corruption: count,
 	/** q = floor((n + f) / 2) + 1. */
 	quorum: count,
-	/** How many members may be down while the rest still reaches a quorum: n - q. */
+	/** The number of members that can be offline while the rest still form a quorum: n - q. */
 	mayBeDown: count,
-	/** One sentence: what the federation is protected against, and how to get more. */
+	/** One sentence on the faults that the federation tolerates, and how to tolerate more. */
 	protection: z.string(),
 	pending: z.array(pendingRequest),
 	/** The charter's rules as agreed: minimum cohort, aggregation threshold, privacy floor, techniques. */
 	rules: jsonObject,
-	/** Under the newest version of the charter, once enough members have signed it. */
+	/** The signature on the latest charter version, once enough members have signed. */
 	signature: federationSignature.optional(),
 });
 
 /** A version of the charter, for others to verify. */
 export const charterFile = z.object({
 	version: count,
-	/** Canonical CBOR, hex: its SHA-256 is what the members decided on. */
+	/** Canonical CBOR in hex. The members agreed on its SHA-256. */
 	charter: z.string(),
 	signature: federationSignature.optional(),
 });
@@ -77,14 +77,14 @@ export type CharterFile = z.infer<typeof charterFile>;
 export type FederationSignature = z.infer<typeof federationSignature>;
 
 export interface FederationService {
-	/** `rules` are checked by the federation protocol; missing ones take its defaults. */
+	/** The federation protocol validates `rules` and fills in defaults. */
 	create(params: { name: string; rules: JsonObject }, context: CallContext): Promise<FederationView>;
-	/** Returns the ticket as text; it works once and until `expiresAt`. */
+	/** Returns a single-use ticket that is valid until `expiresAt`. */
 	invite(
 		params: { organization: string; expiresInHours: number },
 		context: CallContext,
 	): Promise<{ ticket: string; expiresAt: string }>;
-	/** Asks for admission; membership begins with the charter version that names this node. */
+	/** Requests admission. Membership begins with the first charter version that lists this node. */
 	join(
 		params: { ticket: string; declaration: JsonObject },
 		context: CallContext,
@@ -97,7 +97,10 @@ export interface FederationService {
 	): Promise<PendingRequest>;
 	/** Throws `federation.none` when this node belongs to no federation. */
 	show(context: CallContext): Promise<FederationView>;
-	/** One version as it was signed, the newest by default. Throws `federation.none`, `federation.version_not_found`. */
+	/**
+	 * Returns a signed charter version, by default the latest. Throws `federation.none`,
+	 * `federation.version_not_found`.
+	 */
 	charter(params: { version?: number | undefined }, context: CallContext): Promise<CharterFile>;
 	leave(context: CallContext): Promise<{ requestId: string }>;
 	expel(params: { peer: string; reason: string }, context: CallContext): Promise<{ requestId: string }>;

@@ -1,4 +1,4 @@
-/** What the admin RPC tells of the federation's threshold key. */
+/** The federation's threshold key: its status, and proposals to change it. */
 
 import { z } from "zod";
 import type { CallContext } from "../call.ts";
@@ -7,37 +7,37 @@ const peerId = z.string();
 const count = z.int().min(0);
 
 export const keyView = z.object({
-	/** Null as long as there is none. */
+	/** Null until a key has been generated. */
 	key: z
 		.object({
-			/** Counts up whenever the holders' shares become others. */
+			/** Increments whenever the shares change. */
 			epoch: count,
-			/** Counts up when the key itself becomes another one. */
+			/** Increments whenever the key itself changes. */
 			generation: count,
-			/** The version of the charter whose members hold it. */
+			/** The charter version whose members hold the shares. */
 			charterVersion: count,
-			/** So many holders can use the key together. */
+			/** The number of shareholders needed to use the key. */
 			threshold: count,
 			holders: z.array(
 				z.object({
 					peer: peerId,
 					organization: z.string(),
 					self: z.boolean(),
-					/** Whether it has its share, as far as this node knows. */
+					/** Whether the member has its share, as far as this node knows. */
 					ready: z.boolean(),
 				}),
 			),
-			/** Hex; the one for signing is an ordinary Ed25519 key. */
+			/** In hex. The signing key is a standard Ed25519 key. */
 			publicKeys: z.object({ signing: z.string(), sealing: z.string(), beacon: z.string() }),
 			/** When this node learned of the epoch. */
 			since: z.iso.datetime(),
-			/** When all shares are renewed by themselves. */
+			/** When the shares are next refreshed automatically. */
 			refreshAt: z.iso.datetime(),
 		})
 		.nullable(),
-	/** What the members are making now. */
+	/** The key generation or resharing in progress. */
 	making: z.object({ epoch: count, newKey: z.boolean(), threshold: count }).nullable(),
-	/** Why the present shares are to be replaced; null if they are not. */
+	/** Why the current shares are due to be replaced, or null. */
 	renewal: z
 		.object({
 			reason: z.enum(["former_member", "new_key", "requested", "scheduled"]),
@@ -45,27 +45,27 @@ export const keyView = z.object({
 			overdue: z.boolean(),
 		})
 		.nullable(),
-	/** Holders that ask for their share, and wait for this organization's approval. */
+	/** Shareholders whose recovery requests await this organization's approval. */
 	repairs: z.array(z.object({ peer: peerId, organization: z.string(), since: z.iso.datetime() })),
-	/** An epoch that a quorum signed and this node refuses; null if there is none. */
+	/** An epoch that a quorum signed but this node rejects, or null. */
 	conflict: z.object({ epoch: count, reason: z.string() }).nullable(),
-	/** Members that are proven to have broken the key's protocol. */
+	/** Members that are proven to have violated the key protocol. */
 	convicted: z.array(
 		z.object({
 			peer: peerId,
 			organization: z.string(),
 			what: z.string(),
-			/** Its own signed messages, for other members to check: canonical CBOR in hex. */
+			/** The member's signed messages as canonical CBOR in hex, for other members to verify. */
 			proof: z.string(),
 		}),
 	),
 });
 
-/** What the charter can be asked to want of its key. */
+/** The key settings that a charter amendment can change. */
 export const keyRules = z.strictObject({
 	threshold: z.int().min(2).max(256).optional(),
 	refreshDays: z.int().min(1).max(3650).optional(),
-	/** Another key instead of the present one. */
+	/** Replaces the current key with a new one. */
 	newKey: z.boolean().default(false),
 });
 
@@ -74,12 +74,15 @@ export type KeyStatus = z.infer<typeof keyView>;
 export interface KeyService {
 	/** Throws `federation.none`, as the methods below do. */
 	show(context: CallContext): Promise<KeyStatus>;
-	/** Throws `keys.none`, `keys.no_share`. Resolves once the request is journalled, before it is fulfilled. */
+	/**
+	 * Resolves once the request is journaled, before the refresh completes. Throws `keys.none`,
+	 * `keys.no_share`.
+	 */
 	refresh(context: CallContext): Promise<KeyStatus>;
-	/** Proposes what the charter is to want of its key. Throws `keys.bad_threshold`, `keys.no_change`. */
+	/** Proposes new key settings for the charter. Throws `keys.bad_threshold`, `keys.no_change`. */
 	reshare(params: z.output<typeof keyRules>, context: CallContext): Promise<{ requestId: string }>;
-	/** Throws `keys.none`. Resolves before the share is back. */
+	/** Resolves before the share is recovered. Throws `keys.none`. */
 	recover(context: CallContext): Promise<KeyStatus>;
-	/** Throws `keys.no_repair`. Resolves once the approval is journalled. */
+	/** Resolves once the approval is journaled. Throws `keys.no_repair`. */
 	approve(params: { member: string }, context: CallContext): Promise<KeyStatus>;
 }

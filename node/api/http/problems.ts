@@ -1,8 +1,8 @@
 /**
- * Errors as RFC 9457 problem documents.
+ * Converts errors to RFC 9457 problem documents.
  *
- * An {@link AlthingError} keeps its code, message and facts; its code decides the HTTP
- * status. Anything else is a defect: the caller learns only `rpc.internal`, the log the rest.
+ * An {@link AlthingError} keeps its code, message and facts, and its code determines the HTTP status. Any
+ * other error is a bug: the caller sees only `rpc.internal`, and the details go to the log.
  */
 
 import { STATUS_CODES } from "node:http";
@@ -34,11 +34,11 @@ const statusByCode: Readonly<Record<string, number>> = {
 	"dashboard.disabled": 403,
 	"federation.none": 404,
 	"job.refused_by_policy": 409,
-	// A target that no noise reaches: nothing to try again later.
+	// A bug in the node, not in the request.
 	"privacy.misuse": 500,
 };
 
-/** By the last word of the code, so that a new area's ordinary errors need no entry here. */
+/** Statuses by the reason part of the code, so that most new codes need no entry here. */
 const statusByReason: readonly (readonly [RegExp, number])[] = [
 	[/(^|_)not_found$/, 404],
 	[/^(already_|exists$|in_use$|decided$|ended$|not_waiting$|conflict$)/, 409],
@@ -46,9 +46,9 @@ const statusByReason: readonly (readonly [RegExp, number])[] = [
 	[/^(unreachable|unavailable|not_ready)$/, 503],
 ];
 
-/** Areas whose errors are the node's own trouble, not the caller's. */
+/** Areas whose errors are the node's fault, not the caller's. */
 const internalAreas = new Set(["store", "keystore", "crypto", "encoding", "lifecycle"]);
-/** A rule of the organization said no. */
+/** Areas whose errors mean that one of the organization's rules refused the request. */
 const refusingAreas = new Set(["policy", "budget"]);
 
 /** HTTP status of an error code (`area.reason`). */
@@ -66,7 +66,7 @@ function statusOfCode(code: string): number {
 /** The problem document of any thrown value. */
 export function problemOf(error: unknown): ProblemDocument {
 	if (!(error instanceof AlthingError)) {
-		const detail = "The node failed to carry out the request. Its log says more.";
+		const detail = "The node failed to process the request. See its log for details.";
 		return document("rpc.internal", detail, {});
 	}
 	return document(error.code, error.message, error.facts);
@@ -84,7 +84,7 @@ function document(code: string, detail: string, facts: Readonly<Record<string, u
 	};
 }
 
-/** Facts may hold what JSON cannot; a fact that still cannot be written is left out, never a failed answer. */
+/** Converts facts to JSON. A fact that cannot be serialized is omitted, so that the response never fails. */
 function jsonFacts(facts: Readonly<Record<string, unknown>>): Record<string, unknown> {
 	const result: Record<string, unknown> = {};
 	for (const [key, value] of Object.entries(facts)) {
@@ -95,13 +95,13 @@ function jsonFacts(facts: Readonly<Record<string, unknown>>): Record<string, unk
 			});
 			if (text !== undefined) result[key] = JSON.parse(text);
 		} catch {
-			// A cycle.
+			// The value is circular.
 		}
 	}
 	return result;
 }
 
-/** The answer to a failed request. */
+/** Returns the response for a failed request. */
 export function problemReply(error: unknown): Reply {
 	const problem = problemOf(error);
 	const headers: Record<string, string> = { "content-type": PROBLEM_MEDIA_TYPE, "cache-control": "no-store" };

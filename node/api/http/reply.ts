@@ -1,22 +1,25 @@
-/** Answers over HTTP, as plain data. The web's `Response` would load all of `fetch` into every node. */
+/** HTTP responses as plain data. Using the standard `Response` would load all of `fetch` into every node. */
 import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 
 export interface Reply {
-	/** 200 where absent. */
+	/** Defaults to 200. */
 	readonly status?: number;
 	readonly headers?: Readonly<Record<string, string>>;
-	/** A function writes a stream, which ends when it resolves. */
+	/** A function streams the body. The response ends when it resolves. */
 	readonly body?: string | Uint8Array | ((stream: Writable) => Promise<void>);
 }
 
-/** Not to be cached. */
+/** Returns a JSON response that must not be cached. */
 export function jsonReply(value: unknown): Reply {
 	const headers = { "content-type": "application/json", "cache-control": "no-store" };
 	return { headers, body: JSON.stringify(value) };
 }
 
-/** Resolves when all is written, though maybe not sent. Node leaves out the body of an answer to HEAD. */
+/**
+ * Resolves when the response is written, which may be before it is sent. Node omits the body for HEAD
+ * requests.
+ */
 export async function sendReply(response: ServerResponse, { status = 200, headers, body }: Reply) {
 	const isWhole = body !== undefined && typeof body !== "function";
 	response.writeHead(status, isWhole ? { ...headers, "content-length": Buffer.byteLength(body) } : headers);

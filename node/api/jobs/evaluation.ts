@@ -1,4 +1,4 @@
-/** Parameters and results about how good a model is. */
+/** Model evaluation, both local and federated. */
 
 import { z } from "zod";
 import { statedRecordCap } from "../../../src/jobs/keys/recordCap.ts";
@@ -11,25 +11,33 @@ const job = z.string().min(4).max(128);
 
 const question = z.strictObject({
 	job,
-	dataset: z.string().max(64).optional().describe("by default the one that the model was trained on"),
+	dataset: z.string().max(64).optional().describe("Default: the dataset that the model was trained on"),
 	by: z
 		.union([columnName, groupsSchema])
 		.optional()
-		.describe("groups to compare: a column with a public list of values, or one with categories or edges"),
-	against: job.optional().describe("a job whose model it is compared with"),
+		.describe(
+			"The groups to compare: a column with a public list of values, or a column with categories or bin edges",
+		),
+	against: job.optional().describe("A job whose model to compare against"),
 });
 
 export const localEvaluationRequest = question.extend({
-	personal: z.boolean().optional().describe("this organization's own model instead of the common one"),
+	personal: z
+		.boolean()
+		.optional()
+		.describe("Evaluate this organization's personalized model instead of the global model"),
 });
 
 export const federatedEvaluationRequest = question.extend({
 	...federatedPrivacySchema.shape,
-	sites: z.boolean().optional().describe("compare the organizations: all learn each one's noised accuracy"),
+	sites: z
+		.boolean()
+		.optional()
+		.describe("Compare organizations. All participants learn each organization's noisy accuracy"),
 	maximumRecordsPerSite: statedRecordCap,
 });
 
-/** With its 95 % interval, the lower end first. */
+/** An estimate with its 95% interval as [lower, upper]. */
 const estimated = z.object({ value: z.number(), interval: z.array(z.number()).length(2) });
 const figures = <Name extends string>(...names: Name[]) =>
 	z
@@ -46,7 +54,7 @@ const compared = figures(
 export const localEvaluation = z.object({
 	model: z.string(),
 	dataset: z.string(),
-	/** Held out. */
+	/** The size of the test set. */
 	records: z.int(),
 	measures: figures(
 		"accuracy",
@@ -71,8 +79,8 @@ export type FederatedEvaluationRequest = z.infer<typeof federatedEvaluationReque
 export type LocalEvaluation = z.infer<typeof localEvaluation>;
 
 export interface EvaluationService {
-	/** Exact figures of this organization's held-out records. */
+	/** Returns exact metrics on this organization's test set. */
 	evaluate(params: LocalEvaluationRequest, context: CallContext): Promise<LocalEvaluation>;
-	/** The job's answer is the noised figures of all participants. */
+	/** Proposes a job whose result is the noisy metrics over all participants. */
 	propose(params: FederatedEvaluationRequest, context: CallContext): Promise<JobSummary>;
 }

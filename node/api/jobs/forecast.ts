@@ -1,7 +1,7 @@
-/** How good a job's model is going to be, and how that turned out. */
+/** Forecasts of a model's quality, and their comparison with the actual result. */
 import { z } from "zod";
 
-/** The lower end first. */
+/** [lower, upper] */
 const interval = z.array(z.number()).length(2);
 
 export const forecastKeys = {
@@ -10,42 +10,44 @@ export const forecastKeys = {
 		.max(4096)
 		.startsWith("/", "must be an absolute path")
 		.optional()
-		.describe("a file of public records like the job's, to forecast on; for the role admin"),
+		.describe(
+			"A file of public records that resemble the job's data, to base the forecast on. Requires the admin role",
+		),
 	ceiling: z
 		.number()
 		.gt(0)
 		.max(1)
 		.optional()
-		.describe("the accuracy that the job would have without noise, to forecast from"),
+		.describe("The accuracy that the job would reach without noise, to base the forecast on"),
 };
 
 export const forecast = z.object({
 	measure: z.enum(["accuracy", "meanAbsoluteError"]),
 	value: z.number(),
-	/** For one run: at 95 % on public records, a rule of thumb on synthetic ones. */
+	/** The expected range for one run: a 95% interval on public records, and a heuristic on synthetic ones. */
 	band: interval,
 	basis: z.enum(["public_records", "earlier_job", "ceiling"]),
-	/** The basis in words. */
+	/** A description of the basis. */
 	restsOn: z.string(),
 	trials: z.int(),
 	participants: z.int(),
-	/** Of all participants together, by public numbers. */
+	/** The total over all participants, from public sizes. */
 	trainingRecords: z.int(),
-	/** That a trial trained on. With fewer than the job has, the forecast is pessimistic. */
+	/** The number of records in a trial. If the job has more, the forecast is pessimistic. */
 	simulatedRecords: z.int(),
 	madeAt: z.string(),
 });
 
 export const checkedForecast = forecast.extend({
-	/** Absent while nothing is released about the finished model. */
+	/** Absent until metrics of the final model are released. */
 	outcome: z
 		.object({
 			value: z.number(),
-			/** At 95 %: noise and sampling. */
+			/** A 95% interval that covers noise and sampling error. */
 			interval,
-			/** The job that released it: the training itself, or an evaluation. */
+			/** The job that released the value: the training job or an evaluation. */
 			releasedBy: z.string(),
-			/** `undecided`: the value is outside the band, and its interval reaches into it. */
+			/** `undecided` means that the value is outside the band but its interval overlaps the band. */
 			verdict: z.enum(["held", "undecided", "missed"]),
 		})
 		.optional(),

@@ -7,13 +7,18 @@ import type { JobCheck, JobStatus } from "./jobStatus.ts";
 import type { JobDetail, JobPlan, JobPlanRequest, JobSummary, RoundView } from "./jobs.ts";
 
 export interface JobService {
-	/** Throws `job.invalid` naming the key for a spec that does not validate; unknown keys are refused. */
+	/** Throws `job.invalid`, naming the key, if the spec is invalid or has an unknown key. */
 	submit(params: { spec: JsonObject }, context: CallContext): Promise<JobSummary>;
-	/** What `submit` would throw for the text of a job file is among its problems. */
+	/** Checks the text of a job file. Errors that `submit` would throw are returned as problems. */
 	check(params: { file: string }): Promise<JobCheck>;
-	/** How a job reads this organization's keys; undefined if it compares none, or the caller's role may not see that. */
+	/**
+	 * Reports how a job parses this organization's keys. Returns undefined if the job matches no keys or the
+	 * caller may not see the report.
+	 */
 	keys(params: { job: string } | { spec: JsonObject }, context: CallContext): Promise<KeyReport | undefined>;
-	/** What the job would take under each protocol that can carry it out. Throws as `submit` does; proposes nothing. */
+	/**
+	 * Estimates the job's cost under each supported protocol, without proposing it. Throws as `submit` does.
+	 */
 	plan(params: JobPlanRequest, context: CallContext): Promise<JobPlan>;
 	list(context: CallContext): Promise<JobSummary[]>;
 	/** Throws `job.not_found`, as every method below does. `job` is the id or an unambiguous prefix. */
@@ -24,13 +29,18 @@ export interface JobService {
 	reject(params: { job: string; reason?: string | undefined }, context: CallContext): Promise<JobSummary>;
 	abort(params: { job: string; reason?: string | undefined }, context: CallContext): Promise<JobSummary>;
 	resume(params: { job: string }, context: CallContext): Promise<JobSummary>;
-	/** Throws `job.not_waiting` when the job does not wait for people's agreement. */
+	/** Throws `job.not_waiting` unless the job is waiting for approval to continue. */
 	continue(params: { job: string }, context: CallContext): Promise<JobSummary>;
 }
 
 export interface ForecastService {
-	/** Neither for a job that is no training. Reads no registered records, and charges nothing. */
+	/**
+	 * Forecasts a training job, and returns neither field for other jobs. It reads no registered records and
+	 * charges nothing.
+	 */
 	make(params: JobPlanRequest, context: CallContext): Promise<Pick<JobPlan, "forecast" | "noForecast">>;
-	/** The last one made before a completed job was proposed, beside what was released of its model. */
+	/**
+	 * Compares the last forecast made before a completed job was proposed with the model's released metrics.
+	 */
 	checked(job: JobDetail): Promise<JobDetail["forecast"]>;
 }

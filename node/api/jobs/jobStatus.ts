@@ -1,4 +1,4 @@
-/** Where a job stands at this moment, and what is found of a job file before it is proposed. */
+/** A job's live status, and the result of checking a job file. */
 import { z } from "zod";
 import { STEPS } from "../../../protocols/wait.ts";
 import { jsonObject, peerId } from "../common.ts";
@@ -8,20 +8,20 @@ const count = z.int().nonnegative();
 
 const jobNow = z.object({
 	step: z.enum(["approval", "start", "queue", "preparation", "quorum", ...STEPS]),
-	/** Whom it waits for and why, in words. */
+	/** A description of who the job is waiting for, and why. */
 	message: z.string(),
-	/** That is worked on, from 0. */
+	/** The round in progress, zero-based. */
 	round: count.optional(),
-	/** Since that round began here. */
+	/** The time since that round began on this node. */
 	seconds: z.number().optional(),
 	coordinator: peerId.optional(),
 	members: z.array(
 		z.object({
 			peer: peerId,
 			organization: z.string(),
-			/** With this node. */
+			/** Whether the member is connected to this node. */
 			connected: z.boolean(),
-			/** Whether the step waits for it. */
+			/** Whether the current step is waiting for the member. */
 			awaited: z.boolean(),
 			part: z.enum(["undecided", "accepted", "rejected", "in_round", "not_asked", "dropped_out"]),
 		}),
@@ -29,37 +29,37 @@ const jobNow = z.object({
 });
 
 export const jobStatus = jobSummary.extend({
-	/** Absent once the job is over for this organization. */
+	/** Absent once the job has ended for this organization. */
 	now: jobNow.optional(),
 });
 
 export const jobCheck = z.object({
 	/** The job's retired options, and what replaces them. */
 	notices: z.array(z.string()).optional(),
-	/** None where this organization would propose and accept the job. Other members judge for themselves. */
+	/** Empty if this organization would propose and accept the job. Other members apply their own policies. */
 	problems: z.array(
 		z.object({
 			code: z.string(),
 			message: z.string(),
-			/** Dotted, e.g. `privacy.epsilon`, where one key is at fault. */
+			/** The dotted path of the key at fault, such as `privacy.epsilon`. */
 			key: z.string().optional(),
 			line: count.optional(),
 		}),
 	),
-	/** For `job.submit`; absent where there are problems. */
+	/** The spec to pass to `job.submit`. Absent if there are problems. */
 	spec: jsonObject.optional(),
-	/** With all members taking part; absent where the job cannot be planned. */
+	/** The cost if all members participate. Absent if the job cannot be planned. */
 	cost: z
 		.object({
 			participants: count,
 			rounds: count,
 			parameters: count.optional(),
-			/** Of the largest message of a round. */
+			/** The size of a round's largest message. */
 			messageBytes: z.number(),
 			/** Absent without differential privacy. */
 			promise: z.object({ epsilon: z.number(), delta: z.number() }).optional(),
 			disclosure: jobDetail.shape.disclosure,
-			/** Of the data set here, before the job and after all of its rounds. */
+			/** The local dataset's budget before the job and after all of its rounds. */
 			budget: jobDetail.shape.here.unwrap().shape.budget,
 		})
 		.optional(),

@@ -9,10 +9,10 @@ import { presentation } from "./presentation.ts";
 
 export const jobState = z.enum([
 	"proposed",
-	/** Started, but this node runs as many jobs as it may: begins by itself. */
+	/** Agreed, but this node is at its limit of running jobs. It starts automatically. */
 	"queued",
 	"running",
-	/** Too few participants or no quorum in reach: goes on by itself. */
+	/** Too few participants, or no quorum is reachable. It resumes automatically. */
 	"waiting",
 	"completed",
 	"failed",
@@ -39,27 +39,30 @@ export const jobSummary = z.object({
 	decision: z.enum(["pending", "accepted", "rejected"]),
 	proposer: peerId,
 	createdAt: time,
-	/** Rounds agreed so far, and planned. */
+	/** The number of rounds agreed so far, and the number planned. */
 	round: count,
 	rounds: count,
-	/** Why it failed, waits or was rejected. */
+	/** Why the job failed, is waiting, or was rejected. */
 	reason: z.string().optional(),
 });
 
 export const roundView = z.object({
 	round: count,
 	attempt: count,
-	/** None in a job without a coordinator, whose cohort is this node and its neighbours. */
+	/** Absent in a job without a coordinator, where the cohort is this node and its neighbors. */
 	term: count.optional(),
 	coordinator: peerId.optional(),
 	cohort: z.array(peerId),
 	survivors: z.array(peerId),
-	/** Proven, up to this round, to have broken the rules of its screening: out of the job's sums. */
+	/**
+	 * Participants proven by this round to have failed input validation. They are excluded from the job's
+	 * aggregates.
+	 */
 	excluded: z.array(peerId).optional(),
-	/** Robustness in the clear: survivors whose vectors the rule left out. */
+	/** With plaintext robust aggregation, the survivors whose updates the rule discarded. */
 	leftOut: z.array(peerId).optional(),
 	trainingLoss: z.number().optional(),
-	/** Of the model that the round started from. */
+	/** Metrics of the model at the start of the round. */
 	...heldOutMetrics.shape,
 	/** Spent by the job so far at this organization. */
 	epsilonSpent: z.number().nonnegative(),
@@ -69,10 +72,10 @@ export const roundView = z.object({
 	finishedAt: time,
 });
 
-/** What is not given is measured, or assumed as the answer says. */
+/** Omitted values are measured or assumed. The result reports the values used. */
 export const jobPlanRequest = z.strictObject({
 	spec: jsonObject,
-	/** Of the largest organization. */
+	/** The number of records at the largest organization. */
 	records: z.int().min(1).max(1e9).optional(),
 	roundTripMs: z.number().min(0).max(60_000).optional(),
 	megabitsPerSecond: z.number().min(0.01).max(1e6).optional(),
@@ -80,18 +83,18 @@ export const jobPlanRequest = z.strictObject({
 });
 
 export const jobPlan = z.object({
-	/** Of a training: how good its model will be, or why that cannot be told. */
+	/** For a training job, the predicted model quality, or the reason that there is no forecast. */
 	forecast: forecast.optional(),
 	noForecast: z.string().optional(),
-	/** That the job has, or would have; absent where none can carry it out. */
+	/** The protocol that the job uses or would use. Absent if none supports it. */
 	protocol: z.string().optional(),
-	/** Whether its file leaves the choice to whoever proposes it. */
+	/** Whether the job file leaves the choice of protocol to the proposer. */
 	isChosen: z.boolean(),
 	participants: count,
 	records: count,
 	roundTripMs: z.number(),
 	megabitsPerSecond: z.number(),
-	/** The quickest one first; none for a training, which has no choice. */
+	/** Fastest first. Empty for training jobs, which have no choice of protocol. */
 	protocols: z.array(
 		z.union([
 			z.object({
@@ -99,7 +102,7 @@ export const jobPlan = z.object({
 				seconds: z.number(),
 				cpuSeconds: z.number(),
 				bytes: z.number(),
-				/** Messages one after another. */
+				/** The number of sequential communication rounds. */
 				rounds: count,
 			}),
 			z.object({ protocol: z.string(), refused: z.string() }),
@@ -111,9 +114,9 @@ export const jobDetail = jobSummary.extend({
 	spec: jsonObject,
 	term: count.optional(),
 	coordinator: peerId.optional(),
-	/** A job without a coordinator: whose models this node takes, with their weights. */
+	/** In a job without a coordinator, the peers whose models this node averages, with their weights. */
 	neighbours: z.array(z.object({ peer: peerId, weight: z.number() })).optional(),
-	/** Share by which an exchange brings all models together at least. */
+	/** The minimum fraction by which one exchange reduces the disagreement between models. */
 	spectralGap: z.number().optional(),
 	participants: z.array(
 		z.object({
@@ -124,22 +127,22 @@ export const jobDetail = jobSummary.extend({
 			upgrade: upgradeNeeded.optional(),
 		}),
 	),
-	/** What it promises each record over all its rounds; absent for a job without differential privacy. */
+	/** The per-record privacy guarantee over all rounds. Absent without differential privacy. */
 	promise: z.object({ mechanism: z.string(), epsilon: z.number(), delta: z.number() }).optional(),
-	/** What it reveals, to whom, and under which protection. */
+	/** The job's disclosure statement: what it reveals, to whom, and with what protection. */
 	disclosure: statedDisclosureSchema.optional(),
 	/** Keys that other organizations have tested exactly against this organization's records so far. */
 	keysQueried: count.optional(),
-	/** Of the model that it trains. */
+	/** The number of parameters in the trained model. */
 	parameters: count.optional(),
-	/** What this organization should know about it. */
+	/** Notices for this organization. */
 	notices: z.array(z.string()).optional(),
-	/** While this organization has not decided: what approving it means here. */
+	/** The local effect of approving the job. Present until this organization decides. */
 	here: z
 		.object({
 			/** Why it cannot be approved. */
 			refusal: z.string().optional(),
-			/** Of the data set, as its account states it before the job and after all of its rounds. */
+			/** The dataset's budget before the job and after all of its rounds. */
 			budget: z
 				.object({
 					epsilonBefore: z.number().nonnegative(),
@@ -151,11 +154,13 @@ export const jobDetail = jobSummary.extend({
 		})
 		.optional(),
 	history: z.array(roundView),
-	/** Of the model after the last round, once that is evaluated; its `round` equals `rounds`. */
+	/** Metrics of the final model, once it is evaluated. Its `round` equals `rounds`. */
 	finalEvaluation: roundView.optional(),
-	/** Of a completed job that was planned here before it was proposed. */
+	/** Present for a completed job that was planned on this node before it was proposed. */
 	forecast: checkedForecast.optional(),
-	/** What its sums are secured by, computed from its participants; once it has begun here. */
+	/**
+	 * The secure aggregation parameters, derived from the participants. Present once the job has started here.
+	 */
 	secureSum: z
 		.object({
 			participants: count,
@@ -172,7 +177,7 @@ export const jobDetail = jobSummary.extend({
 		.optional(),
 	/** Id of the latest model, once a round has been agreed. */
 	model: z.string().optional(),
-	/** What a query found, once its round has been agreed. */
+	/** A query's result, once its round has been agreed. */
 	answer: jsonObject.optional(),
 	presentation: presentation.optional(),
 	localMetrics: z

@@ -19,35 +19,41 @@ export const modelSummary = z.object({
 	hash: z.string(),
 	createdAt: time,
 	...heldOutMetrics.shape,
-	/** Rounds that had made the model that the metrics are of; fewer than `round` only for jobs of older versions. */
+	/**
+	 * The number of rounds behind the evaluated model. It is less than `round` only for jobs from older
+	 * versions.
+	 */
 	evaluatedRounds: count.optional(),
 	epsilon: z.number().nonnegative().optional(),
 	delta: z.number().nonnegative().optional(),
 });
 
-/** On an organization's own records, without noise. */
+/** Exact metrics on the organization's own records. */
 const ownFigures = z.object({
 	loss: z.number().nonnegative(),
 	accuracy: z.number().min(0).max(1),
-	/** Regression: in the label's unit. */
+	/** For regression, in the label's unit. */
 	error: z.number().nonnegative().optional(),
 });
 
 export const modelDetail = modelSummary.extend({
 	/** The architecture as in the job spec. */
 	architecture: jsonObject,
-	/** Public description of the records that it takes. */
+	/** The public schema of the model's input. */
 	records: jsonObject.optional(),
 	/** Model card, Markdown. */
 	card: z.string(),
-	/** The federation's, once the job is over. */
+	/** The federation's signature, once the job has ended. */
 	signature: federationSignature.optional(),
 	formats: z.array(modelFormat),
-	/** This organization's own model, for a job with personalization, and how it does on its own held-out records. */
+	/**
+	 * For a job with personalization, this organization's personalized model and its metrics on the local test
+	 * set.
+	 */
 	personal: z
 		.object({
 			id: z.string(),
-			/** Rounds that had made the common model it was evaluated beside. */
+			/** The number of rounds behind the global model that it was compared with. */
 			rounds: count.optional(),
 			records: count.optional(),
 			personal: ownFigures.optional(),
@@ -57,13 +63,13 @@ export const modelDetail = modelSummary.extend({
 });
 
 export const importedModel = z.object({
-	/** What a job's file names it by. */
+	/** The hash by which a job file refers to the model. */
 	hash: z.string(),
 	parameterCount: count,
-	/** Of a record. */
+	/** The number of input features. */
 	features: count,
 	task: z.enum(["regression", "binary", "multiclass"]),
-	/** What a job's file says under `model` to go on from it. */
+	/** The `model` section for a job file that starts from this model. */
 	model: jsonObject,
 });
 
@@ -79,15 +85,15 @@ export const modelFile = z.object({
 
 const cell = z.union([z.number(), z.string(), z.boolean(), z.null()]);
 
-/** Cells in the order of the model's columns, or by their names; null for a missing one. */
+/** A row's cells, in the model's column order or by column name. Null marks a missing value. */
 export const predictedRow = z.union([z.array(cell).min(1), z.record(z.string(), cell)]);
 
 export const predictions = z.object({
-	/** What each output is: a class whose probability it is, or the label. */
+	/** The name of each output: a class, or the label for regression. */
 	names: z.array(z.string()).optional(),
 	/** One row of outputs (class probabilities, or the regression value) for each input row. */
 	outputs: z.array(z.array(z.number())),
-	/** The predicted class of each row, where the model classifies. */
+	/** For classifiers, the predicted class of each row. */
 	classes: z.array(z.union([z.string(), z.number()])).optional(),
 });
 
@@ -98,32 +104,35 @@ export type ImportedModel = z.infer<typeof importedModel>;
 export type PredictedRow = z.infer<typeof predictedRow>;
 export type Predictions = z.infer<typeof predictions>;
 
-/** One file of a model in some format; the first of a format is the one that names the others. */
+/** One file of an exported model. A format's first file references the others. */
 export interface ModelArtifact {
 	readonly name: string;
 	readonly mediaType: string;
 	readonly bytes: Uint8Array;
 }
 
-/** With the whole ids of its model and of the job that trained it. */
+/** A file with the full IDs of its model and of the job that trained it. */
 export interface ModelFile extends ModelArtifact {
 	readonly model: string;
 	readonly job: string;
 }
 
 export interface ModelService {
-	/** Reads a model from a file of this machine, for jobs to go on from. Throws `model.unreadable`, `learning.*`. */
+	/** Imports a local file as a starting model. Throws `model.unreadable`, `learning.*`. */
 	import(params: { path: string }, context: CallContext): Promise<ImportedModel>;
 	list(context: CallContext): Promise<ModelSummary[]>;
-	/** Throws `model.not_found`, as the methods below do. `job` is a job's id; its latest model answers. */
+	/** Returns the latest model of a job. Throws `model.not_found`, as the methods below do. */
 	show(params: { job: string }, context: CallContext): Promise<ModelDetail>;
-	/** All files of the format, the main one first (e.g. tfjs: model.json, then weights.bin). `model` is a model's id, or that and `-personal`. */
+	/**
+	 * Returns all files of a format, main file first (for tfjs: model.json, then weights.bin). `model` is a
+	 * model ID, optionally followed by `-personal`.
+	 */
 	artifacts(
 		params: { model: string; format: ModelFormat },
 		context: CallContext,
 	): Promise<readonly ModelFile[]>;
 	/**
-	 * Cells as the model's description orders or names them; throws `model.bad_input` naming row and column,
+	 * Applies the model to rows that follow its schema. Throws `model.bad_input` with the row and column, and
 	 * `model.no_personal` or `model.clustered` as `artifacts` does.
 	 */
 	predict(

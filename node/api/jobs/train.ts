@@ -18,7 +18,10 @@ export const trainOpenRequest = z.strictObject({
 });
 
 export const trainOpened = z.object({
-	/** Training records as jobs are judged by: rounded up, or by the declared capacity. */
+	/**
+	 * The public training set size that jobs are checked against: rounded up, or derived from the declared
+	 * capacity.
+	 */
 	publicTrainingRows: z.int(),
 	/** The limits and weights by which the dataset's account composes its charges. */
 	filter: z.object({
@@ -29,7 +32,7 @@ export const trainOpened = z.object({
 	warnings: z.array(z.string()),
 });
 
-/** The histograms that find a schema, as one Gaussian mechanism with thresholds. */
+/** The histograms that measure a schema, accounted as one Gaussian mechanism with thresholds. */
 const measurement = z.strictObject({
 	noiseMultiplier: z.number().positive(),
 	/** Probability that the thresholds fail, charged to delta. */
@@ -38,11 +41,14 @@ const measurement = z.strictObject({
 
 export const trainCheckRequest = z.strictObject({
 	dataset: shortName,
-	/** A job of technique `differential_privacy`. For a file that is not registered, with `data.description`. */
+	/**
+	 * A job with the technique `differential_privacy`. For an unregistered file, it must include
+	 * `data.description`.
+	 */
 	spec: jsonObject,
-	/** The file will be registered to be read in passes. */
+	/** Whether the file will be registered as a streamed dataset. */
 	stream: z.boolean().default(false),
-	/** What will be charged before the job. */
+	/** The releases that will be charged before the job. */
 	measurement: measurement.optional(),
 	queryEpsilon: z.number().positive().optional(),
 });
@@ -51,7 +57,7 @@ export const trainChargeRequest = z.strictObject({ dataset: shortName, measureme
 
 export interface TrainService {
 	open(params: z.output<typeof trainOpenRequest>): Promise<z.output<typeof trainOpened>>;
-	/** Throws what would refuse the job, the query or the measurement. Charges nothing. */
+	/** Throws the error that would refuse the job, the query or the measurement. Charges nothing. */
 	check(params: z.output<typeof trainCheckRequest>, caller: string): Promise<void>;
 	charge(params: z.output<typeof trainChargeRequest>, caller: string): Promise<void>;
 }

@@ -3,19 +3,18 @@
 import { z } from "zod";
 import { count, jsonObject, shortName, time } from "../common.ts";
 
-/** A trainer of the organization's own. */
 export const trainerView = z.object({
 	name: shortName,
 	folder: z.string(),
-	/** Of the code in the folder when it was added: SHA-256, hex. */
+	/** The SHA-256 of the folder's code when the trainer was added, in hex. */
 	code: z.string(),
 	addedAt: time,
-	/** How the node starts the process; absent where people do. */
+	/** How the node starts the process. Absent if it is started manually. */
 	start: z.object({ command: z.array(z.string()), directory: z.string() }).optional(),
 	/** Whether a process is attached. */
 	attached: z.boolean(),
 	records: count.optional(),
-	/** What goes under `model` in a job's file. */
+	/** The `model` section for a job file. */
 	model: jsonObject.optional(),
 });
 

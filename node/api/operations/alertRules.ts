@@ -1,52 +1,59 @@
-/** What alerts say. These are all the words that reach a route; causes/ has when each rule fires. */
+/**
+ * The alert rules and their fixed texts, which are the only prose sent to a route.
+ * node/integrations/alerts/causes defines when each rule fires.
+ */
 import type { Severity } from "./alerts.ts";
 
 export const RULES = {
 	"budget.low": {
 		severity: "info",
-		summary: "Between 80 and 95 % of a privacy budget are spent.",
-		remedy: "`althing budget tree` shows what is left.",
+		summary: "A privacy budget is between 80% and 95% spent.",
+		remedy: "Run `althing budget tree` to see what remains.",
 	},
 	"budget.nearly_spent": {
 		severity: "warning",
-		summary: "Between 95 and 99 % of a privacy budget are spent.",
-		remedy: "`althing budget tree` shows what is left.",
+		summary: "A privacy budget is between 95% and 99% spent.",
+		remedy: "Run `althing budget tree` to see what remains.",
 	},
 	"budget.spent": {
 		severity: "critical",
 		summary: "A privacy budget is spent.",
-		remedy: "Jobs that need it are refused. `althing budget report` shows what it went to.",
+		remedy: "Jobs that need this budget are refused. Run `althing budget report` to see how it was spent.",
 	},
 	"budget.refused": {
 		severity: "warning",
 		summary: "A charge to a privacy budget was refused.",
-		remedy: "Nothing was released. The audit log says who asked.",
+		remedy: "Nothing was released. The audit log records who made the request.",
 	},
 	"decision.waiting": {
 		severity: "warning",
-		summary: "A request waits for this organization's decision.",
-		remedy: "See the dashboard, or `althing inbox`.",
+		summary: "A request is waiting for this organization's decision.",
+		remedy: "Open the dashboard, or run `althing inbox`.",
 	},
 	"job.stuck": {
 		severity: "warning",
-		summary: "A job has finished no round for 30 minutes.",
-		remedy: "`althing job show` says what it waits for.",
+		summary: "A job has not finished a round in 30 minutes.",
+		remedy: "Run `althing job show` to see what it is waiting for.",
 	},
-	"job.failed": { severity: "warning", summary: "A job has failed.", remedy: "`althing job show` says why." },
+	"job.failed": {
+		severity: "warning",
+		summary: "A job has failed.",
+		remedy: "Run `althing job show` to see why.",
+	},
 	"member.away": {
 		severity: "info",
-		summary: "A member has been out of reach for 5 minutes.",
-		remedy: "See `althing peers`, and tell its operator.",
+		summary: "A member has been unreachable for 5 minutes.",
+		remedy: "Run `althing peers`, and notify the member's operator.",
 	},
 	"member.fault": {
 		severity: "critical",
-		summary: "A member is proven to have broken a protocol.",
-		remedy: "Take the entry of the audit log to the other members, then `althing compliance review`.",
+		summary: "A member is proven to have violated a protocol.",
+		remedy: "Share the audit log entry with the other members, then run `althing compliance review`.",
 	},
 	"quorum.lost": {
 		severity: "critical",
-		summary: "No quorum has been in reach for 5 minutes.",
-		remedy: "Check this node's network. `althing peers` shows who is away.",
+		summary: "No quorum has been reachable for 5 minutes.",
+		remedy: "Check this node's network. Run `althing peers` to see which members are offline.",
 	},
 	"log.unwitnessed": {
 		severity: "warning",
@@ -55,48 +62,48 @@ export const RULES = {
 	},
 	"log.equivocation": {
 		severity: "critical",
-		summary: "An audit log has signed checkpoints that contradict each other.",
-		remedy: "`althing audit witnesses` says whose, and what to do.",
+		summary: "An audit log has signed conflicting checkpoints.",
+		remedy: "Run `althing audit witnesses` to see which log, and what to do.",
 	},
 	"messages.disputed": {
 		severity: "critical",
-		summary: "A member's audit log disagrees with the messages that arrived here.",
-		remedy: "Take the entry of the audit log to the other members, then `althing compliance review`.",
+		summary: "A member's audit log disagrees with the messages that this node received.",
+		remedy: "Share the audit log entry with the other members, then run `althing compliance review`.",
 	},
 	"network.unencrypted": {
 		severity: "critical",
-		summary: "A connection to a peer was seen without Noise encryption.",
+		summary: "A connection to a peer is not encrypted with Noise.",
 		remedy: "Stop the node, and check its installation.",
 	},
 	"auth.burst": {
 		severity: "warning",
-		summary: "More than 100 requests came without a valid token in one hour.",
-		remedy: "Find their source, then `althing compliance review`.",
+		summary: "More than 100 requests without a valid token arrived in one hour.",
+		remedy: "Find their source, then run `althing compliance review`.",
 	},
 	"node.crashed": {
 		severity: "warning",
-		summary: "The node has started after a crash.",
-		remedy: "Read its log, then `althing compliance review`.",
+		summary: "The node has restarted after a crash.",
+		remedy: "Read its log, then run `althing compliance review`.",
 	},
 	"store.damaged": {
 		severity: "critical",
-		summary: "Damage was found in the store.",
+		summary: "The store is damaged.",
 		remedy: "Check the disk, and run `althing audit verify`.",
 	},
 	"disk.low": {
 		severity: "warning",
-		summary: "Less than 5 GiB of disk are free.",
+		summary: "Less than 5 GiB of disk space is free.",
 		remedy: "Free space, or move the data directory.",
 	},
 	"disk.full": {
 		severity: "critical",
-		summary: "Less than 0.5 GiB of disk are free.",
-		remedy: "Free space now: the node stops when it cannot write.",
+		summary: "Less than 0.5 GiB of disk space is free.",
+		remedy: "Free up space now. The node stops when it cannot write.",
 	},
 	"clock.off": {
 		severity: "warning",
 		summary: "The clock has jumped, or differs from the other members' clocks.",
-		remedy: "Keep it with NTP. See `althing doctor`.",
+		remedy: "Synchronize the clock with NTP. See `althing doctor`.",
 	},
 	"backup.old": {
 		severity: "warning",
@@ -105,23 +112,24 @@ export const RULES = {
 	},
 	"key.old": {
 		severity: "warning",
-		summary: "The federation's key was not refreshed for a year.",
+		summary: "The federation's key has not been refreshed in a year.",
 		remedy: "Run `althing keys refresh`.",
 	},
 	"key.renewal_overdue": {
 		severity: "critical",
-		summary: "A renewal of the key's shares is overdue, so the old shares are still valid.",
-		remedy: "`althing keys show` says why it is due, and `althing peers` who is away.",
+		summary: "A refresh of the key shares is overdue, so the old shares are still valid.",
+		remedy: "Run `althing keys show` to see why it is due, and `althing peers` to see who is offline.",
 	},
 	"key.repair_waiting": {
 		severity: "warning",
-		summary: "A member asks for a repair of its share of the key.",
-		remedy: "Confirm with its operator that its node was not broken into, then run `althing keys approve`.",
+		summary: "A member has requested recovery of its key share.",
+		remedy: "Confirm with its operator that its node was not compromised, then run `althing keys approve`.",
 	},
 	"key.conflict": {
 		severity: "critical",
-		summary: "A quorum signed an epoch of the key that this node refuses.",
-		remedy: "Seal nothing more. Compare `althing keys show` with the other members.",
+		summary: "A quorum signed a key epoch that this node rejects.",
+		remedy:
+			"Stop encrypting files to the federation. Compare the output of `althing keys show` with the other members.",
 	},
 	"privacy.violated": {
 		severity: "critical",
@@ -130,12 +138,12 @@ export const RULES = {
 	},
 	"safeguard.failed": {
 		severity: "critical",
-		summary: "The audit log, the store's encryption or a cryptographic self-test fails its check.",
+		summary: "A check of the audit log, the store's encryption or a cryptographic self-test is failing.",
 		remedy: "See `althing compliance status`.",
 	},
 	"check.failed": {
 		severity: "info",
-		summary: "A compliance check fails.",
+		summary: "A compliance check is failing.",
 		remedy: "See `althing compliance status`.",
 	},
 	"attestation.expiring": {
@@ -145,20 +153,20 @@ export const RULES = {
 	},
 	"deadline.near": {
 		severity: "warning",
-		summary: "The legal deadline of an individual's request is within 7 days.",
-		remedy: "Answer it, then `althing compliance request close`.",
+		summary: "The legal deadline of a data subject request is within 7 days.",
+		remedy: "Answer the request, then run `althing compliance request close`.",
 	},
 	"deadline.missed": {
 		severity: "critical",
-		summary: "The legal deadline of an individual's request has passed.",
-		remedy: "Answer it, then `althing compliance request close`.",
+		summary: "The legal deadline of a data subject request has passed.",
+		remedy: "Answer the request, then run `althing compliance request close`.",
 	},
 	"route.failing": {
 		severity: "warning",
 		summary: "An alert route has been failing for 10 minutes.",
-		remedy: "`althing alert list` says why. Mend it, then `althing alert retry`.",
+		remedy: "Run `althing alert list` to see why. Fix the route, then run `althing alert retry`.",
 	},
-	test: { severity: "info", summary: "This is a test of an alert route.", remedy: "There is nothing to do." },
+	test: { severity: "info", summary: "This is a test of an alert route.", remedy: "No action is needed." },
 } as const satisfies Record<string, { severity: Severity; summary: string; remedy: string }>;
 
 export type Rule = keyof typeof RULES;

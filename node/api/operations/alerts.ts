@@ -1,7 +1,7 @@
-/** Alerts as the admin RPC shows them. */
+/** Alerts and their notification routes. */
 import { z } from "zod";
 
-/** Ascending. */
+/** From least to most severe. */
 export const SEVERITIES = ["info", "warning", "critical"] as const;
 export type Severity = (typeof SEVERITIES)[number];
 
@@ -16,9 +16,11 @@ const alertView = z.object({
 	summary: z.string(),
 	remedy: z.string(),
 	subject: z.string().optional().describe("Name of the account, job or member. Never sent to a route."),
-	labels: z.record(z.string(), z.string()).describe("Ids and codes, such as `job`, `peer` and `check`."),
-	entry: count.optional().describe("Index of its cause in the audit log."),
-	resolvable: z.boolean().describe("It tells of an event, and `alert.resolve` ends it."),
+	labels: z.record(z.string(), z.string()).describe("IDs and codes, such as `job`, `peer` and `check`."),
+	entry: count.optional().describe("The index of the audit log entry that caused the alert."),
+	resolvable: z
+		.boolean()
+		.describe("Whether the alert reports an event, and so can be resolved with `alert.resolve`."),
 	firedAt: time,
 	resolvedAt: time.optional(),
 });
@@ -28,24 +30,24 @@ const routeView = z.object({
 	name: z.string(),
 	kind: z.string(),
 	destination: z.string(),
-	waiting: count.describe("Notifications that are still being tried."),
-	undeliverable: count.describe("Notifications that are kept for `alert.retry`."),
+	waiting: count.describe("The number of notifications that are still being retried."),
+	undeliverable: count.describe("The number of failed notifications that are kept for `alert.retry`."),
 	lastDeliveredAt: time.optional(),
 	lastError: z.string().optional(),
 });
 export type RouteView = z.output<typeof routeView>;
 
 export const listRequest = z.strictObject({
-	resolved: z.boolean().default(false).describe("Also those that were resolved lately."),
+	resolved: z.boolean().default(false).describe("Include recently resolved alerts."),
 });
 
 export const alertList = z.object({
-	alerts: z.array(alertView).describe("Firing ones first, the most severe first; then the newest first."),
+	alerts: z.array(alertView).describe("Firing alerts come first, ordered by severity and then newest first."),
 	routes: z.array(routeView),
 });
 
 export const routeRequest = z.strictObject({
-	route: z.string().max(64).optional().describe("Default: all."),
+	route: z.string().max(64).optional().describe("The route's name. Default: all routes."),
 });
 
 export const testResult = z.object({

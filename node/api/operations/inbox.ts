@@ -1,4 +1,7 @@
-/** The inbox in the admin RPC. Facts are put in words once, so that the dashboard and the command line say the same. */
+/**
+ * The inbox of requests that await approval. The node writes the texts, so that the dashboard and the CLI
+ * show the same words.
+ */
 
 import { z } from "zod";
 import type { CallContext } from "../call.ts";
@@ -6,17 +9,19 @@ import { jsonObject, time } from "../common.ts";
 import { jobDetail, jobPlan } from "../jobs/jobs.ts";
 
 export const inboxItem = z.object({
-	/** Of the job, the change of the charter or the opening: what the methods that decide take. */
+	/** The ID of the job, charter change or decryption request, as the approving method expects it. */
 	id: z.string(),
 	kind: z
 		.enum(["job", "continuation", "charter", "opening"])
-		.describe("approved by job.approve, job.continue, federation.approve and opening.approve, in this order"),
+		.describe(
+			"Approve these kinds with job.approve, job.continue, federation.approve and opening.approve, respectively",
+		),
 	title: z.string(),
-	/** An organization. */
+	/** The requesting organization. */
 	askedBy: z.string(),
-	/** Absent for an opening, whose request has no time. */
+	/** Absent for decryption requests, which have no timestamp. */
 	askedAt: time.optional(),
-	/** One line on what is asked for. */
+	/** A one-line summary of the request. */
 	summary: z.string(),
 });
 
@@ -24,19 +29,19 @@ const facts = z.array(z.object({ name: z.string(), text: z.string() }));
 
 export const inboxDetail = inboxItem.extend({
 	facts,
-	/** What an officer has stated of the data set, to hold the job's purpose against. */
+	/** The dataset's processing statement, to compare with the job's purpose. */
 	stated: facts,
 	warnings: z.array(z.string()),
-	/** Of a job. */
+	/** Present for jobs. */
 	disclosure: jobDetail.shape.disclosure,
 	...jobDetail.shape.here.unwrap().shape,
-	/** Of every member; none for an opening, where only who asks hears the answers. */
+	/** Each member's decision. Empty for decryption requests, where only the requester sees the responses. */
 	decisions: z.array(
 		jobDetail.shape.participants.element
 			.pick({ peer: true, organization: true, decision: true, reason: true })
 			.extend({ self: z.boolean() }),
 	),
-	/** Of a job, as it was signed. */
+	/** For a job, the signed spec. */
 	spec: jsonObject.optional(),
 });
 

@@ -1,25 +1,25 @@
-/** What the admin RPC tells of the integration with MLflow. */
+/** The status of the MLflow integration. */
 import { z } from "zod";
 
 export const trackedJob = z.object({
 	job: z.string(),
 	name: z.string(),
-	/** `sent`: MLflow has all there is so far. `withheld`: nothing of the job may leave. */
+	/** `sent`: MLflow is up to date. `withheld`: nothing about the job may leave the node. */
 	state: z.enum(["sent", "pending", "retrying", "withheld"]),
 	/** Rounds that MLflow has confirmed. */
 	rounds: z.int().nonnegative(),
-	/** Address of the run's page. */
+	/** The URL of the run's page. */
 	run: z.string().optional(),
 	/** The registered version: `models:/NAME/VERSION`. */
 	model: z.string().optional(),
-	/** Why it is retried, is withheld, or has no registered version. */
+	/** Why the job is being retried, is withheld, or has no registered version. */
 	reason: z.string().optional(),
 });
 
 export const mlflowStatus = z.object({
 	url: z.string(),
 	experiment: z.string(),
-	/** Trainings that this organization takes part in, the newest first. */
+	/** The training jobs that this organization participates in, newest first. */
 	jobs: z.array(trackedJob),
 });
 
@@ -29,6 +29,9 @@ export type MlflowStatus = z.infer<typeof mlflowStatus>;
 export interface MlflowService {
 	/** Sends nothing. */
 	status(): Promise<MlflowStatus>;
-	/** After a success, jobs that wait for a retry are tried at once. @returns the address of the experiment's page */
+	/**
+	 * Tests the connection. On success, pending retries run immediately.
+	 * @returns the URL of the experiment's page
+	 */
 	test(): Promise<{ experiment: string }>;
 }

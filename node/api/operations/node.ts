@@ -19,13 +19,13 @@ export const nodeStatus = z.object({
 	federation: z.object({ id: z.string(), name: z.string(), charterVersion: count }).nullable(),
 	connectedPeers: count,
 	runningJobs: count,
-	/** Jobs that wait until others have ended, in order. */
+	/** The queued jobs, in order. */
 	queuedJobs: z.array(z.string()),
-	/** What running jobs take of the worker threads. */
+	/** Each running job's use of the worker threads. */
 	work: z.array(
 		z.object({
 			job: z.string(),
-			/** Tasks handed to the threads and not finished. */
+			/** The number of submitted tasks that have not finished. */
 			outstanding: count,
 			tasks: count,
 			threadSeconds: z.number(),
@@ -41,7 +41,7 @@ export const doctorReport = z.object({
 			name: z.string(),
 			state: z.enum(["ok", "warning", "failed"]),
 			detail: z.string(),
-			/** What to do, where something is wrong. */
+			/** How to fix a warning or failure. */
 			remedy: z.string().optional(),
 		}),
 	),
@@ -57,7 +57,7 @@ export const peerView = z.object({
 	addresses: z.array(z.string()),
 	bytesIn: count,
 	bytesOut: count,
-	/** Name and version of the software it runs, once it has said so. */
+	/** The peer's software name and version, once it has reported them. */
 	software: z.string().optional(),
 	upgrade: upgradeNeeded.optional(),
 });
@@ -68,10 +68,10 @@ export type PeerView = z.infer<typeof peerView>;
 
 export interface NodeService {
 	status(context: CallContext): Promise<NodeStatus>;
-	/** Online preflight: ports, clock, disk, keys, backend, reachability of peers. */
+	/** Checks ports, clock, disk, keys, the training backend and the reachability of peers. */
 	doctor(context: CallContext): Promise<DoctorReport>;
 	resources(): Promise<NodeResources>;
-	/** Resolves at once; the node ends when everything is drained. */
+	/** Resolves immediately. The node exits after it has drained. */
 	stop(context: CallContext): Promise<{ readonly drainSeconds: number }>;
 }
 

@@ -1,27 +1,45 @@
-/** The shape of a node's resources on the admin RPC; see schemas.ts. */
+/** Measurements of the node's disk, clock, workers, process and connections. */
 import { z } from "zod";
 
 const count = z.int().nonnegative();
 const bytes = z.number().nonnegative();
-const state = z.enum(["ok", "warning", "failed"]).describe("By the limits of `node.doctor`");
+const state = z.enum(["ok", "warning", "failed"]).describe("Based on the thresholds of `node.doctor`");
 
 export const nodeResources = z.object({
-	disk: z.object({ state, freeBytes: bytes, sizeBytes: bytes }).describe("That holds the data directory"),
+	disk: z
+		.object({ state, freeBytes: bytes, sizeBytes: bytes })
+		.describe("The file system that holds the data directory"),
 	clock: z.object({
 		state,
 		now: z.iso.datetime(),
-		aheadMs: z.number().optional().describe("Of the median of the other members' clocks, if any answers"),
+		aheadMs: z
+			.number()
+			.optional()
+			.describe(
+				"How far this clock is ahead of the median of the other members' clocks. Absent if no member responds",
+			),
 		members: z.array(
-			z.object({ peer: z.string(), aheadMs: z.number().describe("Of this clock; up to a minute old") }),
+			z.object({
+				peer: z.string(),
+				aheadMs: z
+					.number()
+					.describe(
+						"How far this node's clock is ahead of the member's. The measurement is up to a minute old",
+					),
+			}),
 		),
-		hasJumped: z.boolean().describe("No budget is renewed until a person confirms the time"),
+		hasJumped: z.boolean().describe("If true, no budget is renewed until the time is confirmed"),
 	}),
 	workers: z.object({ threads: count, runningTasks: count, waitingTasks: count }),
 	process: z.object({ residentBytes: bytes, cpuSeconds: z.number().nonnegative() }),
 	links: z
-		.object({ members: count, reachable: count.describe("This node included"), quorum: count })
+		.object({
+			members: count,
+			reachable: count.describe("The number of reachable members, including this node"),
+			quorum: count,
+		})
 		.optional()
-		.describe("Absent outside of a federation; `peer.list` has each link"),
+		.describe("Absent outside a federation. `peer.list` shows each connection"),
 });
 
 export type NodeResources = z.infer<typeof nodeResources>;

@@ -5,7 +5,7 @@ import { shortName } from "../../api/common.ts";
 import type { TrainerView } from "../../api/jobs/trainers.ts";
 import { trainerView } from "../../api/jobs/trainers.ts";
 import type { Services } from "../../api/services.ts";
-import { withBoundAlone, withPublicRecords, withRoundedRecords } from "../exactValues.ts";
+import { withBoundOnly, withPublicRecords, withRoundedRecords } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 
 const named = z.strictObject({ name: shortName });
@@ -85,7 +85,7 @@ export const trainerMethods = [
 		],
 		timeoutMs: 120_000,
 		handler: (context, params) => context.services.trainers.check(params),
-		forDataScientists: withBoundAlone,
+		forDataScientists: withBoundOnly,
 	}),
 	defineMethod({
 		name: "trainer.remove",

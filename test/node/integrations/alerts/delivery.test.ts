@@ -181,10 +181,10 @@ describe("the example of the docs", async () => {
 
 	it.each([
 		["secretFile", "secretFil", "did you mean secretFile"],
-		["name: siem", "name: tickets", "two routes of one name"],
+		["name: siem", "name: tickets", "route names must be unique"],
 		["kind: smtp", "kind: mail", "smtp"],
 		["kind: smtp", "kind: smtp\n      security: none", "allowed are starttls, tls"],
-		["https://", "https://me:secret@", "does not belong"],
+		["https://", "https://me:secret@", "must not contain a user name"],
 		["https://", "", "https:// or http://"],
 		["siem.internal", "siem.internal:514", "without a port"],
 		["budget.spent", "budget.spend", "did you mean budget.spent"],
