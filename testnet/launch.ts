@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { AlthingError } from "../crypto/error.ts";
+import { addDataset } from "../node/cli/data/addDataset.ts";
 import { resolveSpecification } from "../src/catalog/specification.ts";
 import { FeatureEncoder } from "../src/data/features/featureEncoder.ts";
 import { isTreeJob } from "../src/techniques/trees/job/treeJob.ts";
@@ -147,7 +148,7 @@ class Testnet {
 		await this.#startNodes(job, recordFiles(slices));
 		await Promise.all(
 			this.#daemons.map(({ client, organization }) =>
-				client.call("data.add", { name: set, path: organization.dataFile, description: set }),
+				addDataset(client, { name: set, path: organization.dataFile, description: set }),
 			),
 		);
 		const feed = await this.#federate(job);
@@ -162,7 +163,7 @@ class Testnet {
 		await this.#startNodes(job, files);
 		await Promise.all(
 			this.#daemons.map(({ client, organization: { dataFile: path } }, index) =>
-				client.call("data.add", { name: PATIENTS, path, description: files[index]!.description }),
+				addDataset(client, { name: PATIENTS, path, description: files[index]!.description }),
 			),
 		);
 		await this.#federate(job);
