@@ -65,5 +65,5 @@ function mechanismsIn(event: PrivacyEvent): number {
 function inTime(answer: Promise<Stated>): Promise<Stated | undefined> {
 	const late = Promise.withResolvers<undefined>();
 	const timer = setTimeout(late.resolve, PATIENCE_MS, undefined);
-	return Promise.race([answer.catch(() => undefined), late.stated]).finally(() => clearTimeout(timer));
+	return Promise.race([answer.catch(() => undefined), late.promise]).finally(() => clearTimeout(timer));
 }

@@ -174,7 +174,9 @@ describe("the proof that a budget is kept", () => {
 		};
 		expect(() => proveWithinLimit(statement, lying)).toThrow();
 		const signature = toHex(signBudget(key, statement));
-		expect(budgetProofFlaw({ ...proof, statement, signature, shown: [] })).toMatch(/does not hold/);
+		expect(budgetProofFlaw({ ...proof, statement, signature, shown: [] })).toMatch(
+			/within the limit is invalid/,
+		);
 	});
 
 	it("is not made of a ceiling below the limit, or of what is no data set's", async () => {
