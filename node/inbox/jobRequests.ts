@@ -1,11 +1,11 @@
 /** A job of any technique, for the person who decides whether this organization's records take part. */
 
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { Statement } from "../../src/audit/declarations/statement.ts";
 import { EXACT_TEXT, exactStated, type StatedDisclosure } from "../../src/audit/statedDisclosure.ts";
 import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
-import type { Statement } from "../../src/compliance/registers/statement.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import type { OwnRecords } from "../../src/jobs/ownRecords.ts";

@@ -1,9 +1,9 @@
 /** The compliance registers: processing statements, data subject requests, and erasure. */
 
+import type { Statement } from "../../../src/audit/declarations/statement.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
 import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
 import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
-import type { Statement } from "../../../src/compliance/registers/statement.ts";
 import type { CallContext } from "../call.ts";
 import type { JobSummary } from "../jobs/jobs.ts";
 

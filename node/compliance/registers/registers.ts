@@ -1,10 +1,10 @@
 /** The registers, as the admin RPC keeps them: statements on data sets, requests of individuals, erasure. */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import type { Statement } from "../../../src/audit/declarations/statement.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
 import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
 import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
-import type { Statement } from "../../../src/compliance/registers/statement.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { Erased, NewRequest, RegisterService, Retraining } from "../../api/compliance/registers.ts";

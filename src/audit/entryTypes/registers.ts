@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { LAWS } from "../../compliance/assessment.ts";
 import { REQUEST_OUTCOMES, RIGHTS } from "../../compliance/registers/deadlines.ts";
-import { statementSchema } from "../../compliance/registers/statement.ts";
+import { statementSchema } from "../declarations/statement.ts";
 import { count, digest, label } from "./facts.ts";
 
 /** Drawn at random by the node, so that it says nothing of the person. */

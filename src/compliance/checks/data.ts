@@ -1,8 +1,9 @@
 /** Checks of data sets: what was stated of them, what was read, and for how long they were held. */
+
+import type { Statement } from "../../audit/declarations/statement.ts";
 import type { Entry } from "../../audit/entry.ts";
 import { afterDayMs } from "../evidence/deadlines.ts";
 import type { Evidence } from "../evidence/evidence.ts";
-import type { Statement } from "../registers/statement.ts";
 import { anyOf, type Case, type Check, isStale, judged, unknown } from "./check.ts";
 import { namesIdentifier, namesPlaceOrDay } from "./identifiers.ts";
 import { eachJob } from "./jobs.ts";

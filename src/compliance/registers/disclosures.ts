@@ -2,12 +2,13 @@
  * Accounting of disclosures (45 CFR 164.528), by job: a node knows no individuals. Whatever left for another
  * organization is listed, however it was protected. Whether it was protected health information is for an officer to say.
  */
+
+import { HIPAA_PERMISSIONS } from "../../audit/declarations/legalGrounds.ts";
+import type { Statement } from "../../audit/declarations/statement.ts";
 import type { EntryRange } from "../assessment.ts";
 import { cited, type History } from "./history.ts";
 import { type JobRecord, nameOf } from "./jobs.ts";
-import { HIPAA_PERMISSIONS } from "./legalGrounds.ts";
 import { statementAtUse } from "./processing.ts";
-import type { Statement } from "./statement.ts";
 
 export interface Disclosure
 	extends Pick<

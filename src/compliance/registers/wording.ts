@@ -1,8 +1,9 @@
 /** Values of registers as people read them. Nothing here goes by the machine's locale or time zone. */
+
+import { HIPAA_PERMISSIONS, LEGAL_BASES, SPECIAL_CONDITIONS } from "../../audit/declarations/legalGrounds.ts";
+import type { Statement } from "../../audit/declarations/statement.ts";
 import type { EntryRange } from "../assessment.ts";
 import type { AffectedJob } from "./erasure.ts";
-import { HIPAA_PERMISSIONS, LEGAL_BASES, SPECIAL_CONDITIONS } from "./legalGrounds.ts";
-import type { Statement } from "./statement.ts";
 
 /** In the order in which they are shown. */
 export const STATEMENT_LABELS: Readonly<Record<keyof Statement, string>> = {

@@ -1,10 +1,10 @@
 /** One table of a report as CSV (RFC 4180), for spreadsheets. */
 
+import type { Statement } from "../../audit/declarations/statement.ts";
 import { exactStated } from "../../audit/statedDisclosure.ts";
 import { csvLine } from "../../csv.ts";
 import type { EntryRange } from "../assessment.ts";
 import type { JobRecord } from "../registers/jobs.ts";
-import type { Statement } from "../registers/statement.ts";
 import { STATEMENT_KEYS, statedText } from "../registers/wording.ts";
 import { linesOf } from "./document/blocks.ts";
 import type { CsvTable } from "./formats.ts";

@@ -2,8 +2,9 @@
  * Records of processing as JSON-LD in the Data Privacy Vocabulary, version 2 (https://w3id.org/dpv). The context is
  * inline, so reading it needs no network. DPV has no terms for epsilon, gaps or log entries: those are ours.
  */
+
+import { LEGAL_BASES, SPECIAL_CONDITIONS } from "../../audit/declarations/legalGrounds.ts";
 import type { Safeguard } from "../../audit/safeguards.ts";
-import { LEGAL_BASES, SPECIAL_CONDITIONS } from "../registers/legalGrounds.ts";
 import type { ProcessingRecord } from "../registers/processing.ts";
 import { statedText } from "../registers/wording.ts";
 import { NAMESPACE, type Report } from "./report.ts";
