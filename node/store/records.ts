@@ -3,7 +3,7 @@
  * computation sessions, models, compliance. Times are ISO 8601 in UTC, ids are chosen by the caller.
  */
 import { z } from "zod";
-import { CONTROL_STATES, LAWS } from "../../src/compliance/assessment.ts";
+import { CONTROL_STATES, LAWS } from "../../src/audit/declarations/laws.ts";
 
 const time = z.iso.datetime();
 const id = z.string().min(1).max(256);

@@ -1,15 +1,14 @@
 /** From a log to an assessment. Reads no clock and no state: the same entries and request give the same result anywhere. */
+
+import { CONTROL_STATES, type ControlState, LAWS } from "../audit/declarations/laws.ts";
 import type { Entry } from "../audit/entry.ts";
-import {
-	type Assessment,
-	type AssessmentRequest,
-	type CheckResult,
-	CONTROL_STATES,
-	type ControlResult,
-	type ControlState,
-	LAWS,
-	type LawResult,
-	type LogIntegrity,
+import type {
+	Assessment,
+	AssessmentRequest,
+	CheckResult,
+	ControlResult,
+	LawResult,
+	LogIntegrity,
 } from "./assessment.ts";
 import { exclusionOf, standingOf } from "./attestations.ts";
 import { CATALOGS } from "./catalogs/catalog.ts";

@@ -6,17 +6,7 @@
  *     const assessment = assess(entries, { laws, scope, integrity });   // assess.ts; entries from index 0 on
  */
 
-export const LAWS = ["gdpr", "hipaa", "ccpa"] as const;
-export type Law = (typeof LAWS)[number];
-
-export const CONTROL_STATES = [
-	"checks_passed",
-	"check_failed",
-	"attestation_missing",
-	"too_little_evidence",
-	"not_applicable",
-] as const;
-export type ControlState = (typeof CONTROL_STATES)[number];
+import type { ControlState, Law } from "../audit/declarations/laws.ts";
 
 /** A state as people read it. */
 export function stateText(state: ControlState): string {

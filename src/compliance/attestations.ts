@@ -1,7 +1,8 @@
 /** What only a person can say: attestations, and that a law or a control does not apply. Filing them, and their standing. */
 import { AlthingError } from "../../crypto/error.ts";
+import { LAWS } from "../audit/declarations/laws.ts";
 import type { FactsOf } from "../audit/entry.ts";
-import { type AttestationResult, type ControlResult, LAWS } from "./assessment.ts";
+import type { AttestationResult, ControlResult } from "./assessment.ts";
 import { type Attestation, CONTROLS } from "./catalogs/catalog.ts";
 import type { Evidence } from "./evidence/evidence.ts";
 

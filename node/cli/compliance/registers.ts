@@ -1,13 +1,18 @@
 /** `althing compliance processing|request|models|erase|retrain`: what a privacy officer enters, and erasure. */
 import { Argument, type Command, Option } from "commander";
 import {
+	LAWS,
+	type Law,
+	REQUEST_OUTCOMES,
+	RIGHTS,
+	type Right,
+} from "../../../src/audit/declarations/laws.ts";
+import {
 	HIPAA_PERMISSIONS,
 	LEGAL_BASES,
 	SPECIAL_CONDITIONS,
 } from "../../../src/audit/declarations/legalGrounds.ts";
 import type { Statement } from "../../../src/audit/declarations/statement.ts";
-import { LAWS, type Law } from "../../../src/compliance/assessment.ts";
-import { REQUEST_OUTCOMES, RIGHTS, type Right } from "../../../src/compliance/registers/deadlines.ts";
 import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
 import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
 import {

@@ -5,7 +5,8 @@ import { open, readFile, writeFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import { LAWS, type Law, type Scope } from "../../../src/compliance/assessment.ts";
+import { LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
+import type { Scope } from "../../../src/compliance/assessment.ts";
 import {
 	CSV_TABLES,
 	type CsvTable,

@@ -1,9 +1,10 @@
 /** Assessments for terminals. */
+
+import { CONTROL_STATES } from "../../../src/audit/declarations/laws.ts";
 import {
 	type Assessment,
 	type AttestationResult,
 	type CheckResult,
-	CONTROL_STATES,
 	type ControlResult,
 	type LawResult,
 	stateText,

@@ -4,30 +4,13 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { TokenView } from "../../api/call.ts";
-import type { JsonObject } from "../../api/common.ts";
 import type { ControlService } from "../../api/compliance/controls.ts";
-import type { Datasets } from "../../data/datasets.ts";
-import type { Logger } from "../../logging/logger.ts";
-import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
-import type { Store } from "../../store/index.ts";
 import type { ControlOffice } from "./office.ts";
+import type { ControlParts } from "./parts.ts";
 
 /** Between two passes, so that one takes in the entries of many rounds. */
 const PAUSE_MS = 10_000;
 const LONGEST_SLEEP_MS = 3_600_000;
-
-export interface ControlParts {
-	readonly directory: string;
-	readonly store: Store;
-	readonly tokens: { list(): TokenView[]; isLive(tokenId: string): boolean };
-	readonly datasets: Pick<Datasets, "list" | "get" | "requireUnchanged">;
-	readonly budgets: { audit(): Promise<unknown> };
-	readonly network: () => Pick<Libp2pNetwork, "encryption" | "request" | "peers"> | undefined;
-	readonly runningJobs: () => number;
-	readonly publish: (event: { type: string; data: JsonObject }) => void;
-	readonly log: Pick<Logger, "warn">;
-}
 
 export interface Controls {
 	office(): Promise<ControlService>;

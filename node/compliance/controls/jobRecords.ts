@@ -1,5 +1,7 @@
 /** The compliance records of jobs that have ended: for each law, where its controls stood for that job. */
-import type { Assessment, ControlState, LawResult } from "../../../src/compliance/assessment.ts";
+
+import type { ControlState } from "../../../src/audit/declarations/laws.ts";
+import type { Assessment, LawResult } from "../../../src/compliance/assessment.ts";
 import {
 	type Collection,
 	type ComplianceRecord,

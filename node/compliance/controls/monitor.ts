@@ -1,23 +1,17 @@
 /** Keeps the assessment of the whole log up to date: reads what is new, observes, and tells what has changed. */
 import { setImmediate } from "node:timers/promises";
+import { type ControlState, LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
 import type { Entry } from "../../../src/audit/entry.ts";
 import { assessEvidence } from "../../../src/compliance/assess.ts";
-import {
-	type Assessment,
-	type ControlState,
-	LAWS,
-	type Law,
-	type Scope,
-	stateText,
-} from "../../../src/compliance/assessment.ts";
+import { type Assessment, type Scope, stateText } from "../../../src/compliance/assessment.ts";
 import { nextDeadlineMs } from "../../../src/compliance/evidence/deadlines.ts";
 import { Evidence } from "../../../src/compliance/evidence/evidence.ts";
 import type { JobState } from "../../api/jobs/jobs.ts";
 import { isEnd } from "../../jobs/state/jobStates.ts";
-import type { ControlParts } from "./controls.ts";
 import { complianceRecordsIn, recordsOf } from "./jobRecords.ts";
 import { LogReader } from "./logReader.ts";
 import { Observer } from "./observer.ts";
+import type { ControlParts } from "./parts.ts";
 
 export class Monitor {
 	/** Of the whole log, as of the last refresh. */

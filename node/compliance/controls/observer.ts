@@ -7,7 +7,7 @@ import { DAY_MS, type Evidence, type KeptType } from "../../../src/compliance/ev
 import { locationOf } from "../../data/registered.ts";
 import { askTime } from "../../federation/memberClocks.ts";
 import { failingSelfTests } from "../../lifecycle/selfTests.ts";
-import type { ControlParts } from "./controls.ts";
+import type { ControlParts } from "./parts.ts";
 import { observeStorage } from "./storage.ts";
 
 const MINUTE_MS = 60_000;

@@ -15,8 +15,8 @@ import type { CallContext } from "../../api/call.ts";
 import type * as schemas from "../../api/compliance/controls.ts";
 import type { ControlService } from "../../api/compliance/controls.ts";
 import { noSuchEntry } from "../../store/auditLog/journalLog.ts";
-import type { ControlParts } from "./controls.ts";
 import { Monitor } from "./monitor.ts";
+import type { ControlParts } from "./parts.ts";
 import { pageOfRecords } from "./recordPages.ts";
 
 type Call = Pick<CallContext, "caller" | "signal">;

@@ -1,9 +1,8 @@
 /** Methods for the compliance registers: processing statements, data subject requests, and erasure. */
 import { z } from "zod";
+import { LAWS, REQUEST_OUTCOMES, RIGHTS } from "../../../src/audit/declarations/laws.ts";
 import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { digest } from "../../../src/audit/entryTypes/facts.ts";
-import { LAWS } from "../../../src/compliance/assessment.ts";
-import { REQUEST_OUTCOMES, RIGHTS } from "../../../src/compliance/registers/deadlines.ts";
 import { affectedJobSchema } from "../../../src/compliance/registers/erasure.ts";
 import { requestRecordSchema } from "../../../src/compliance/registers/requests.ts";
 import { shortName } from "../../api/common.ts";

@@ -1,6 +1,6 @@
 /** Entries that controls are assessed by: what people declare, and what the node observes of itself. */
 import { z } from "zod";
-import { CONTROL_STATES } from "../../compliance/assessment.ts";
+import { CONTROL_STATES } from "../declarations/laws.ts";
 import { agreementSchema, documentSchema, profileSchema, reason } from "../declarations/organization.ts";
 import { count, label } from "./facts.ts";
 

@@ -1,7 +1,6 @@
 /** Entries that registers are kept by: what officers state, requests of individuals, descent of models, erasure, reports. */
 import { z } from "zod";
-import { LAWS } from "../../compliance/assessment.ts";
-import { REQUEST_OUTCOMES, RIGHTS } from "../../compliance/registers/deadlines.ts";
+import { LAWS, REQUEST_OUTCOMES, RIGHTS } from "../declarations/laws.ts";
 import { statementSchema } from "../declarations/statement.ts";
 import { count, digest, label } from "./facts.ts";
 

@@ -1,6 +1,6 @@
 /** The controls of each law, as data: summaries in our own words, neither the legal text nor legal advice. */
 import { z } from "zod";
-import { LAWS, type Law } from "../assessment.ts";
+import { LAWS, type Law } from "../../audit/declarations/laws.ts";
 import { CHECKS, type CheckId } from "../checks/allChecks.ts";
 import ccpa from "./ccpa.json" with { type: "json" };
 import gdpr from "./gdpr.json" with { type: "json" };

@@ -1,6 +1,8 @@
 /** A check applies one rule to every case in scope. It passes if there are cases and the rule is shown to hold for all. */
+
+import type { Law } from "../../audit/declarations/laws.ts";
 import type { Entry } from "../../audit/entry.ts";
-import type { CheckResult, EntryRange, Law } from "../assessment.ts";
+import type { CheckResult, EntryRange } from "../assessment.ts";
 import type { Evidence, KeptType } from "../evidence/evidence.ts";
 import type { Subjects } from "../evidence/subjects.ts";
 

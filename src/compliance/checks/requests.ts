@@ -1,6 +1,7 @@
 /** Checks of individuals' requests. The node knows those that somebody entered, and holds them for the whole organization. */
+
+import type { Right } from "../../audit/declarations/laws.ts";
 import { afterDayMs } from "../evidence/deadlines.ts";
-import type { Right } from "../registers/deadlines.ts";
 import { type Check, judged } from "./check.ts";
 
 function timely(right?: Right): Check {

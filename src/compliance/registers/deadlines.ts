@@ -1,26 +1,6 @@
 /** By when an individual's request has to be answered. Days are ISO dates. Holidays move no deadline, so none is too late. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Law } from "../assessment.ts";
-
-export const RIGHTS = [
-	"access",
-	"correction",
-	"erasure",
-	"restriction",
-	"portability",
-	"objection",
-	"opt_out",
-	"accounting",
-] as const;
-export type Right = (typeof RIGHTS)[number];
-
-export const REQUEST_OUTCOMES = [
-	"fulfilled",
-	"partly_fulfilled",
-	"denied",
-	"no_records",
-	"withdrawn",
-] as const;
+import type { Law, Right } from "../../audit/declarations/laws.ts";
 
 interface TimeLimit {
 	readonly provision: string;

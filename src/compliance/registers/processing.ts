@@ -1,8 +1,9 @@
 /** Records of processing activities (GDPR Article 30(1)): one for each data set, of what was stated and what was done. */
 
+import type { Law } from "../../audit/declarations/laws.ts";
 import type { Statement } from "../../audit/declarations/statement.ts";
 import type { Safeguard } from "../../audit/safeguards.ts";
-import type { EntryRange, Law } from "../assessment.ts";
+import type { EntryRange } from "../assessment.ts";
 import { dayOf } from "./deadlines.ts";
 import { cited, type History } from "./history.ts";
 import type { JobRecord } from "./jobs.ts";

@@ -1,5 +1,5 @@
 /** All registers that some laws ask for. Plain JSON. */
-import type { Law } from "../assessment.ts";
+import type { Law } from "../../audit/declarations/laws.ts";
 import { type Disclosure, disclosures, type ModelExport, modelExports } from "./disclosures.ts";
 import { type ErasureRecord, erasureRecords } from "./erasure.ts";
 import type { History } from "./history.ts";

@@ -1,7 +1,8 @@
 /** Requests of individuals, with their deadlines. Who made one is known to the organization's own case file alone. */
 import { z } from "zod";
-import { type EntryRange, LAWS } from "../assessment.ts";
-import { dayOf, deadlineOf, REQUEST_OUTCOMES, RIGHTS } from "./deadlines.ts";
+import { LAWS, REQUEST_OUTCOMES, RIGHTS } from "../../audit/declarations/laws.ts";
+import type { EntryRange } from "../assessment.ts";
+import { dayOf, deadlineOf } from "./deadlines.ts";
 import { cited, type History, type RequestHistory } from "./history.ts";
 
 export const requestRecordSchema = z.object({

@@ -1,8 +1,8 @@
 /** All that a report's bytes depend on. Each file carries its recipe, so whoever has the log can make it again and compare. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
+import { LAWS } from "../../audit/declarations/laws.ts";
 import { digest } from "../../audit/entryTypes/facts.ts";
-import { LAWS } from "../assessment.ts";
 import { CSV_TABLES, REPORT_FORMATS } from "./formats.ts";
 
 const name = z.string().min(1).max(256);

@@ -1,5 +1,7 @@
 /** A report's content, which is also its JSON. Every other format shows this and nothing else. */
-import type { Assessment, Law } from "../assessment.ts";
+
+import type { Law } from "../../audit/declarations/laws.ts";
+import type { Assessment } from "../assessment.ts";
 import type { History } from "../registers/history.ts";
 import { type Registers, registersOf } from "../registers/registers.ts";
 import { identifierOf, type Recipe } from "./recipe.ts";

@@ -6,19 +6,17 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
 import type { ControlService } from "../../../node/api/compliance/controls.ts";
-import {
-	type ControlParts,
-	type Controls,
-	startControls,
-} from "../../../node/compliance/controls/controls.ts";
+import { type Controls, startControls } from "../../../node/compliance/controls/controls.ts";
 import { LogReader } from "../../../node/compliance/controls/logReader.ts";
+import type { ControlParts } from "../../../node/compliance/controls/parts.ts";
 import { observeStorage } from "../../../node/compliance/controls/storage.ts";
 import { createKeystore } from "../../../node/keystore/keystore.ts";
 import { openTokenStore } from "../../../node/rpc/tokens.ts";
 import { openStore } from "../../../node/store/index.ts";
+import { LAWS } from "../../../src/audit/declarations/laws.ts";
 import type { EntryType } from "../../../src/audit/entry.ts";
 import { assess } from "../../../src/compliance/assess.ts";
-import { LAWS, type Scope } from "../../../src/compliance/assessment.ts";
+import type { Scope } from "../../../src/compliance/assessment.ts";
 import { HASH, job } from "../../src/compliance/keptLog.ts";
 
 const HOUR_MS = 3_600_000;

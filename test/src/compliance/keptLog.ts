@@ -1,5 +1,6 @@
 /** The log of an organization that has done everything that the catalogs ask for. */
 import { nodeConfigSchema } from "../../../node/config/schema.ts";
+import { LAWS } from "../../../src/audit/declarations/laws.ts";
 import {
 	decodeEntry,
 	type Entry,
@@ -8,7 +9,6 @@ import {
 	type FactsOf,
 	type NewEntry,
 } from "../../../src/audit/entry.ts";
-import { LAWS } from "../../../src/compliance/assessment.ts";
 import { prepareAttestation } from "../../../src/compliance/attestations.ts";
 import { CONTROLS } from "../../../src/compliance/catalogs/catalog.ts";
 

@@ -1,5 +1,5 @@
 /** How a report marks what passed, failed or is missing. */
-import type { ControlState } from "../../assessment.ts";
+import type { ControlState } from "../../../audit/declarations/laws.ts";
 import type { Text, Tone } from "../document/blocks.ts";
 
 export const STATE_TONES: Readonly<Record<ControlState, Tone>> = {

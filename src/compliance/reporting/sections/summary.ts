@@ -1,6 +1,8 @@
 /** The first page of a report, for who reads no other, and the last, on how to check it. */
+
+import { CONTROL_STATES } from "../../../audit/declarations/laws.ts";
 import { SERIES } from "../../../charts/colors.ts";
-import { CONTROL_STATES, type LawResult, stateText } from "../../assessment.ts";
+import { type LawResult, stateText } from "../../assessment.ts";
 import type { ProcessingRecord } from "../../registers/processing.ts";
 import {
 	counted,

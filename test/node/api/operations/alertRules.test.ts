@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { StoredCollection } from "../../../../node/store/collection.ts";
+import { LAWS } from "../../../../src/audit/declarations/laws.ts";
 import type { NewEntry } from "../../../../src/audit/entry.ts";
 import { assess } from "../../../../src/compliance/assess.ts";
-import { LAWS } from "../../../../src/compliance/assessment.ts";
 import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
 import { changed, type Draft, daysLater, draft, KEPT, written } from "../../../src/compliance/keptLog.ts";
 import { webhookReceiver } from "../../integrations/alerts/receivers.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { readFonts } from "../../../../node/compliance/reporting/fonts.ts";
+import { LAWS } from "../../../../src/audit/declarations/laws.ts";
 import { encodeEntry } from "../../../../src/audit/entry.ts";
-import { LAWS } from "../../../../src/compliance/assessment.ts";
 import { fields } from "../../../../src/compliance/reporting/document/blocks.ts";
 import { pdfOf } from "../../../../src/compliance/reporting/document/pdf.ts";
 import { AREA, Typesetter } from "../../../../src/compliance/reporting/document/typesetter.ts";
