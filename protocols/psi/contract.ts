@@ -1,4 +1,4 @@
-/** What a comparison of keys is given, what it asks of its surroundings and what it tells them. */
+/** The options, tasks and outputs of the two-party PSI state machines. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Effects, Machine, RandomBytes } from "../contract.ts";
 import type { EffectCollector } from "../effects.ts";

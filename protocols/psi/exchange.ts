@@ -1,4 +1,6 @@
-/** The two lists of one exchange, by numbers of their chunks: what was asked for, what has come, what is missing. */
+/**
+ * Tracks the chunks of both lists in one exchange: which were requested, which arrived and which are missing.
+ */
 import { POINT_BYTES } from "../../crypto/psi/x25519Points.ts";
 import type { Commitment, InterruptedExchange, ListLength } from "./contract.ts";
 import { CHUNK_KEYS, type MessageOf } from "./messages.ts";

@@ -1,4 +1,4 @@
-/** Whose fault a failed task is. */
+/** Decides whether a failed task is the other party's fault. */
 import { AlthingError } from "../../crypto/error.ts";
 
 /** Whether a task failed because of what a peer sent, rather than this node's disk, memory or policy. */

@@ -1,12 +1,12 @@
 /**
- * Private set intersection: two organizations learn which keys they have in common, and of the others nothing but about
- * how many there are. This is one organization's side of it; keys and points are elsewhere (src/techniques/psi/workerTasks.ts).
+ * Two-party private set intersection (PSI), as one party's state machine. The parties learn their intersection and
+ * the length of each other's padded list. The work on keys and points is in src/techniques/psi/workerTasks.ts.
  *
  * ```ts
  * const intersection = new SetIntersection({ self, parties, planHash, recipients, ... });
  * perform(intersection.start(now));
  * perform(intersection.receive(from, decodePsiMessage(bytes), now));
- * // on output { kind: "done" }: the list is on the disk of who learns it
+ * // on output { kind: "done" }: each recipient has stored the intersection
  * ```
  */
 export type {

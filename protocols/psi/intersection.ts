@@ -1,4 +1,7 @@
-/** One organization's side of a set intersection: both blind their own keys and each other's, and compare what comes of it. */
+/**
+ * One party's side of Diffie-Hellman PSI (Meadows 1986; Huberman, Franklin and Hogg 1999). Each party blinds
+ * its own keys and then the other's, and the doubly blinded keys are compared.
+ */
 import { AlthingError } from "../../crypto/error.ts";
 import { TAG_BYTES } from "../../crypto/psi/commonTags.ts";
 import { POINT_BYTES } from "../../crypto/psi/x25519Points.ts";
@@ -136,7 +139,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		const exchange = this.#exchange as Exchange;
 		const { chunk, content: tags, proof } = message;
 		if (!exchange.isOwn(message, this.keys, this.options.commits ? POINT_BYTES : TAG_BYTES)) {
-			const reason = `${this.peer} returned other keys than it was sent`;
+			const reason = `${this.peer} returned keys that do not match the ones it was sent`;
 			this.giveUp(out, new AlthingError("psi.malformed", reason), true);
 			return;
 		}
@@ -151,7 +154,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		const reason =
 			problem === "too_many"
 				? `${this.peer} sent more keys than the job's data.maximumRecords or data.maximumKeysQueried allows`
-				: `${this.peer} sent keys that are no part of its list`;
+				: `${this.peer} sent a malformed chunk of its key list`;
 		this.giveUp(out, new AlthingError(`psi.${problem}`, reason), true);
 	}
 

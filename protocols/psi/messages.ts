@@ -1,4 +1,4 @@
-/** Wire messages between two organizations that compare their keys. */
+/** The wire messages of two-party PSI. */
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";

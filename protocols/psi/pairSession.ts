@@ -1,6 +1,6 @@
 /**
- * What two organizations that compare keys do alike, whatever they compare them by: agree on what is compared, name an
- * exchange by a nonce of each, ask again for what is missing, count answers, wait, and end.
+ * The base class of the two-party PSI protocols. It checks that both parties have the same plan, identifies
+ * an exchange by their nonces, requests missing chunks again, limits the number of answers and ends the job.
  */
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -250,7 +250,8 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		const { message } = error;
 		if (isTheirs) out.fault({ peer: this.peer, code, message, proof: false });
 		// What went wrong with own records is nobody else's business.
-		const reason = isTheirs || code === TOO_MANY_EXCHANGES ? message : "it cannot go on there";
+		const reason =
+			isTheirs || code === TOO_MANY_EXCHANGES ? message : "a local error stopped the job at that node";
 		out.send(this.peer, { kind: "end", code: code.slice(0, 100), reason: reason.slice(0, 1000) });
 		this.#end(out, this.options.self, code, message);
 	}
@@ -277,7 +278,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	#onReady(out: PairCollector<Task>, { plan, nonce, needs, asks }: MessageOf<"ready">): void {
 		const { planHash, recipients, random } = this.options;
 		if (!equalBytes(plan, planHash)) {
-			const reason = `${this.peer} would compare something else: the job or its participants differ from ours`;
+			const reason = `${this.peer} has a different plan: its job or participants differ from ours`;
 			this.giveUp(out, new AlthingError("psi.other_plan", reason), true);
 			return;
 		}

@@ -1,4 +1,7 @@
-/** What an organization writes durably: that it answered, before it does; what it learned; that all is over. */
+/**
+ * The write-ahead records of two-party PSI. A party records each answer before sending it, then its result,
+ * then the end of the job.
+ */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";

@@ -59,7 +59,7 @@ it("points out separators between digits, and ignores them on request", { timeou
 	await register(fleet.node(1), "phones", "id", ["030123456", "123456789"]);
 	const psi = (...flags: string[]) => althing(fleet.node(0), "psi", "--data", "phones", ...flags);
 	expect((await psi("--check")).stdout).toMatch(/Warning: 1 values .* --ignore-separators/);
-	expect((await psi("--ignore-separators")).stdout).toContain("2 records here are in common");
+	expect((await psi("--ignore-separators")).stdout).toContain("2 records here are in the intersection");
 });
 
 it("stops a job on unusable keys at the submitter, and holds it at the other node", {

@@ -87,7 +87,7 @@ const EDGES: Record<string, Edge[]> = {
 			/262144 answers/,
 			(largest) => release(...Array(3).fill(answers(65_535)), answers(1), answers(largest)),
 		],
-		["a column's bound", 3.5e38, above(3.5e38), /too far out/, (bound) => boundsSchema.parse([-bound, 0])],
+		["a column's bound", 3.5e38, above(3.5e38), /too large/, (bound) => boundsSchema.parse([-bound, 0])],
 		["the width of bounds", 1e-300, 0, /must be below/, (bound) => boundsSchema.parse([0, bound])],
 		[
 			"bands of correlated noise",
@@ -138,7 +138,7 @@ const EDGES: Record<string, Edge[]> = {
 			/may leave 38 of 40/,
 			(survivors) => requireReputable(job("digits-reputation") as never, among(40, survivors)),
 		],
-		["two-party PSI", 2, 3, /2 organizations at most/, (n) => traitsOf(job("psi", {})).requireSafe?.(n)],
+		["two-party PSI", 2, 3, /at most 2 organizations/, (n) => traitsOf(job("psi", {})).requireSafe?.(n)],
 		["a homomorphic sum, at least", 2, 1, /From 2 to 128/, (n) => planJob(job("encrypted-mean"), among(n))],
 		[
 			"a homomorphic sum, at most",

@@ -1,4 +1,4 @@
-/** What a comparison of many organizations' keys is given, what it asks of its surroundings and what it tells them. */
+/** The options, tasks and outputs of the multi-party PSI state machines. */
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { PersistedStep, RandomBytes } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";

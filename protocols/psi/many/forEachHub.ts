@@ -1,6 +1,6 @@
 /**
- * Several comparisons at a time, one for each organization that is to learn something: it is the hub there, and finds
- * which of its own keys enough others have. This is one organization's side of all of them.
+ * One party's side of over-threshold PSI (`results.atLeast`). Each recipient is the hub of its own session,
+ * in which it finds the keys that enough other parties hold. The sessions run concurrently.
  */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -68,7 +68,7 @@ export class ForEachHub implements Machine<ManyMessage, ManyTask, ManyTaskResult
 		if (message.kind === "part" && side !== undefined)
 			this.#take(out, message.hub, side.receive(from, message.message, nowMs));
 		else {
-			const what = `${from} speaks of a comparison that is no part of this job`;
+			const what = `${from} sent a message for a comparison that is not part of this job`;
 			out.fault({ peer: from, code: "psi.malformed", message: what, proof: false });
 		}
 		return out.effects();

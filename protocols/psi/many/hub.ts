@@ -1,4 +1,7 @@
-/** The hub's side: it finds which of its keys all others have, and tells those who are to learn it. */
+/**
+ * The hub of multi-party PSI. It finds which of its keys all other parties hold, and sends the intersection
+ * to the recipients.
+ */
 
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -75,7 +78,7 @@ export class Hub extends Side {
 		if (this.#common === undefined)
 			throw new AlthingError(
 				"psi.lost_result",
-				"The common keys that this organization found for all are damaged or gone on its disk, and nobody else has them.",
+				"The intersection that this organization computed as the hub is damaged or missing on its disk, and no other party has a copy. Submit the job again.",
 			);
 	}
 
@@ -124,7 +127,7 @@ export class Hub extends Side {
 
 	#onHello(out: Collector, from: PeerId, { plan, card, session }: MessageOf<"hello">): void {
 		if (!equalBytes(plan, this.options.planHash)) {
-			const reason = `${from} would compare something else: the job or its participants differ from the hub's`;
+			const reason = `${from} has a different plan: its job or participants differ from the hub's`;
 			this.giveUp(out, new AlthingError("psi.other_plan", reason), from);
 			return;
 		}
@@ -138,7 +141,7 @@ export class Hub extends Side {
 			return;
 		}
 		if (!isCardOf(from, plan, card)) {
-			this.giveUp(out, new AlthingError("psi.bad_card", `${from} did not sign its own key`), from);
+			this.giveUp(out, new AlthingError("psi.bad_card", `${from} did not sign its session key`), from);
 			return;
 		}
 		this.#cards.set(from, card);
@@ -295,7 +298,7 @@ export class Hub extends Side {
 			(chunks - 1) * PIECE_BYTES + (chunk < chunks - 1 ? 1 : content.length) >
 			tableBytes(this.maximumKeysOf(from))
 		) {
-			const reason = `${from} sent more keys than it may compare`;
+			const reason = `${from} sent more keys than the job allows`;
 			this.giveUp(out, new AlthingError("psi.too_many", reason), from);
 			return;
 		}
@@ -384,5 +387,5 @@ export class Hub extends Side {
 }
 
 function malformed(from: PeerId): AlthingError {
-	return new AlthingError("psi.malformed", `${from} sent what is no part of its answer`);
+	return new AlthingError("psi.malformed", `${from} sent a malformed answer`);
 }

@@ -1,12 +1,12 @@
 /**
- * Private set intersection of two to a hundred organizations: they learn which keys all of them have, and nothing of
- * the others; not which two have one in common either. This is one organization's side of it.
+ * Multi-party PSI for 2 to 100 parties (Kolesnikov et al. 2017), as one party's state machine. The parties learn
+ * which keys all of them hold, but not the pairwise intersections.
  *
  * ```ts
  * const intersection = multiPartyPsi({ self, parties, planHash, recipients, ... });
  * perform(intersection.start(now));
  * perform(intersection.receive(from, decodeManyMessage(bytes), now));
- * // on output { kind: "done" }: what this organization is to learn is on its disk
+ * // on output { kind: "done" }: this party has stored its result
  * ```
  */
 import type { Effects, Machine, PeerId, PersistedStep } from "../../contract.ts";

@@ -1,4 +1,7 @@
-/** What is computed on hashed keys, by any thread: it needs nothing but what it is given. */
+/**
+ * The computations of multi-party PSI on hashed keys. They depend only on their arguments, so any thread can
+ * run them.
+ */
 import { valuesOf } from "../../../crypto/psi/blindedFunction.ts";
 import { commonList } from "../../../crypto/psi/commonList.ts";
 import { addTo, keyedSums, namesOf, VALUE_BYTES } from "../../../crypto/psi/keyedValues.ts";

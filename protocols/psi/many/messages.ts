@@ -1,4 +1,4 @@
-/** Wire messages between the hub and each of the other organizations that compare their keys. */
+/** The wire messages between the hub and the spokes of multi-party PSI. */
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { MAX_EXCHANGES } from "../../../src/jobs/traits.ts";

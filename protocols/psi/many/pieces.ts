@@ -1,4 +1,4 @@
-/** A list that comes in pieces, a few of them under way at a time. */
+/** Receives a list in pieces, with a few requests outstanding at a time. */
 
 /** More would wait in memory, fewer let a worker idle. */
 export const WINDOW = 4;

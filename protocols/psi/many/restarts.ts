@@ -1,4 +1,4 @@
-/** The end of a comparison that was restarted too often, and who is named for it. */
+/** The error that ends a multi-party PSI job after too many restarts. It names the parties that restarted. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 

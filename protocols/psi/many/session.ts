@@ -1,4 +1,4 @@
-/** One session: who takes part in it with which key, and the secrets that every two of them share. */
+/** A multi-party PSI session: its parties, their session keys and their pairwise secrets. */
 
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";

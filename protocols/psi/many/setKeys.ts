@@ -1,6 +1,6 @@
 /**
- * The keys that threshold shares are derived from: one for each set of parties. The set's first member draws the key and
- * seals it for each other member, since the hub forwards the keys and must not learn any.
+ * The keys from which threshold shares are derived, one for each set of parties. The set's first member draws
+ * the key and encrypts it for each other member, because the hub forwards the keys and must not learn them.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";

@@ -1,4 +1,7 @@
-/** What the hub and the others do alike: tasks under way, who is silent, and how a comparison ends. */
+/**
+ * The behavior that the hub and the spokes share: tracking tasks, detecting silent parties and ending the
+ * session.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { HASH_BYTES } from "../../../crypto/psi/keyHash.ts";
@@ -104,7 +107,7 @@ export abstract class Side
 	receive(from: PeerId, message: SideMessage, nowMs: number): Step {
 		const out = this.#collector();
 		if (!this.peers.includes(from)) {
-			const what = `${from} has no part in this organization's side of the set intersection of job ${this.options.jobId}`;
+			const what = `${from} is not a counterpart of this organization in the set intersection of job ${this.options.jobId}`;
 			out.fault({ peer: from, code: "psi.stranger", message: what, proof: false });
 			return out.effects();
 		}
@@ -246,7 +249,7 @@ export abstract class Side
 		if (by !== undefined) out.fault({ peer: by, code, message, proof: false });
 		// What went wrong with own records is nobody else's business.
 		const isPublic = by !== undefined || PUBLIC_CODES.has(code);
-		const reason = isPublic ? message : "it cannot go on there";
+		const reason = isPublic ? message : "a local error stopped the job at that node";
 		this.#tellEnd(out, { kind: "end", code: code.slice(0, 100), reason: reason.slice(0, MAX_REASON_LENGTH) });
 		this.#stop(out, this.options.self.peer, code, message);
 	}

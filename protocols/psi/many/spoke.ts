@@ -1,4 +1,7 @@
-/** The side of everybody but the hub: it multiplies the hub's blinded keys, and hides its shares in a table. */
+/**
+ * A spoke of multi-party PSI, which is any party but the hub. It evaluates its OPRF on the hub's blinded
+ * keys, and encodes its shares in an oblivious key-value store.
+ */
 
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -123,7 +126,11 @@ export class Spoke extends Side {
 			cards.length === parties.length &&
 			parties.every((peer, place) => isCardOf(peer, planHash, cards[place] as Card));
 		if (!isSound) {
-			this.giveUp(out, new AlthingError("psi.bad_card", `${hub} put keys in the place of the others'`), hub);
+			this.giveUp(
+				out,
+				new AlthingError("psi.bad_card", `${hub} replaced the other parties' session keys`),
+				hub,
+			);
 			return;
 		}
 		const id = sessionOf(planHash, attempt, cards);
@@ -216,7 +223,7 @@ export class Spoke extends Side {
 		const keys = chunk * CHUNK_KEYS + Math.ceil(content.length / POINT_BYTES);
 		const maximumKeys = this.maximumKeysOf(hub);
 		if (isOther || content.length === 0 || keys > maximumKeys) {
-			const reason = `${hub} asks for more keys than it may compare`;
+			const reason = `${hub} queries more keys than the job allows`;
 			this.giveUp(out, new AlthingError("psi.too_many", reason), hub);
 			return;
 		}
@@ -235,7 +242,7 @@ export class Spoke extends Side {
 	/** That the hub is answered is written down before. @returns false if it was too often */
 	#countQuestion(out: Collector, hub: PeerId, { attempt }: Session): boolean {
 		if (this.#answered >= MAX_EXCHANGES) {
-			const reason = `${hub} has asked ${MAX_EXCHANGES} times in this job; propose a new one`;
+			const reason = `${hub} has already queried ${MAX_EXCHANGES} times in this job; propose a new one`;
 			// An honest hub ends the comparison before this, whoever restarts, if it has counted every session.
 			const culprit = this.standing.hasUnnumberedAnswers ? undefined : hub;
 			this.giveUp(out, new AlthingError("psi.too_many_questions", reason), culprit);
@@ -273,7 +280,7 @@ export class Spoke extends Side {
 		if (isTaken === true) common.put(chunk, content);
 		const { whole } = common;
 		if (isTaken === undefined || (whole !== undefined && !isCommonList(whole))) {
-			this.giveUp(out, new AlthingError("psi.malformed", `${hub} sent what is no list of common keys`), hub);
+			this.giveUp(out, new AlthingError("psi.malformed", `${hub} sent a malformed intersection`), hub);
 			return;
 		}
 		for (const piece of common.next()) out.send(hub, { kind: "want_common", chunk: piece });

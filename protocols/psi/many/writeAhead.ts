@@ -1,4 +1,4 @@
-/** What an organization writes durably when many compare their keys. */
+/** The write-ahead records of multi-party PSI. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";

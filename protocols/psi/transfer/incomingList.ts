@@ -1,4 +1,4 @@
-/** A list of the other organization's: its chunks are asked for one after the other, and worked on as they come. */
+/** Receives one of the other party's lists. Chunks are requested in order and processed as they arrive. */
 import { TRANSFER_LISTS, type TransferList } from "../../../src/techniques/psi/transfer/lists.ts";
 
 /** Chunks that are on their way or being worked on at a time: more would wait in memory, fewer let a worker idle. */

@@ -1,6 +1,6 @@
 /**
- * One organization's side of a set intersection by oblivious transfer. One of the two, the receiver, learns what is common
- * by itself, and tells the other if that is to learn it, too. Each asks for the other's lists, one after the other.
+ * One party's side of PSI by oblivious transfer (Kolesnikov, Kumaresan, Rosulek and Trieu 2016). The receiver
+ * computes the intersection, and sends it to the sender if the sender is also a recipient.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { binCount } from "../../../crypto/psi/transfer/bins.ts";
@@ -176,7 +176,7 @@ export class TransferIntersection extends PairSession<TransferTask, TransferResu
 		const reason =
 			problem === "too_many"
 				? `${this.peer} sent more keys than the job's data.maximumRecords or data.maximumKeysQueried allows`
-				: `${this.peer} sent what is no part of its list`;
+				: `${this.peer} sent a malformed chunk of its list`;
 		this.giveUp(out, new AlthingError(`psi.${problem}`, reason), true);
 	}
 

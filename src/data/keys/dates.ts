@@ -1,4 +1,4 @@
-/** Dates in keys. */
+/** Parses the dates in keys. */
 
 type DateOrder = "day_first" | "month_first";
 

@@ -1,4 +1,4 @@
-/** Reads one field of a key: its normal form, or why it matches nobody. */
+/** Normalizes one field of a key, or reports why the field cannot match. */
 import { colognePhonetic } from "cologne-phonetic";
 import { doubleMetaphone } from "double-metaphone";
 import { BETWEEN_KEY_COLUMNS } from "../../data/features/keyColumns.ts";

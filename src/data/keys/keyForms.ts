@@ -1,4 +1,7 @@
-/** How keys are read and compared: public, part of the job, and the same at every organization. */
+/**
+ * The `keys` section of a job, and the normalization of whole keys. The rules are public and the same at
+ * every organization.
+ */
 import { z } from "zod";
 import { MAX_PASSES, matchKeysOf, passProblems } from "../../techniques/psi/matchKeys/passes.ts";
 import { SAMPLES, sampledKeys } from "../../techniques/psi/similarNames.ts";
@@ -10,37 +13,47 @@ import { DIFFERENCES } from "./text.ts";
 const everyField = {
 	name: z
 		.string()
-		.regex(/^[\w-]{1,64}$/, "letters, digits, underscores and hyphens, at most 64 characters")
+		.regex(/^[\w-]{1,64}$/, "must be 1 to 64 letters, digits, underscores or hyphens")
 		.optional()
-		.describe("names the field in passes and reports; by default its kind"),
+		.describe(
+			"The field's name in passes and reports. Defaults to its kind, numbered if the kind repeats (`street`, `street_2`).",
+		),
 	missing: z
 		.array(publicText.pipe(z.string().max(64)))
 		.max(16)
 		.optional()
-		.describe("placeholders that match nobody, such as 0 or 1900-01-01"),
+		.describe("Placeholder values that never match, such as `[0, 1900-01-01]`."),
 };
 const ignoreLeadingZeros = z.boolean().optional().describe("read 00123 as 123");
 
 const singleFields = [
 	z.strictObject({
-		kind: z.literal("text").describe("names, numbers, any text"),
+		kind: z.literal("text").describe("Any text or number, with the default normalization."),
 		ignore: z
 			.array(z.enum(DIFFERENCES))
 			.optional()
-			.describe("differences to remove everywhere, even between digits; replaces the default normalization"),
+			.describe(
+				"Ignores exactly these differences, even between digits, instead of applying the default normalization. Use `[]` if case or accents distinguish your identifiers.",
+			),
 		ignoreLeadingZeros,
 		...everyField,
 	}),
 	z.strictObject({
-		kind: z.literal("name").describe("a name by its sound; many names share one, so it needs another field"),
+		kind: z
+			.literal("name")
+			.describe("A name, matched by its sound. Many names sound alike, so the key needs another field."),
 		sound: z
 			.enum(["double_metaphone", "cologne"])
 			.default("double_metaphone")
-			.describe("published rules: Philips 2000, for names of many languages; Postel 1969, for German ones"),
+			.describe(
+				"The phonetic algorithm: Double Metaphone (Philips 2000) for names in many languages, or Cologne phonetics (Postel 1969) for German names.",
+			),
 		...everyField,
 	}),
 	z.strictObject({
-		kind: z.literal("digits").describe("only the digits count: telephone and insurance numbers"),
+		kind: z
+			.literal("digits")
+			.describe("Only the digits are compared, as in telephone and insurance numbers."),
 		ignoreLeadingZeros,
 		...everyField,
 	}),
@@ -49,13 +62,17 @@ const singleFields = [
 		order: z
 			.enum(["day_first", "month_first"])
 			.default("day_first")
-			.describe("of 03.04.1980; a date that begins with its year is read in either case"),
+			.describe(
+				"How to read a date such as 03.04.1980. Dates that start with the year, such as 1980-04-03 and 19800403, are always accepted.",
+			),
 		...everyField,
 	}),
 	z.strictObject({
 		kind: z
 			.enum(["id", "given_name", "family_name", "street", "house_number", "postcode", "city", "category"])
-			.describe("what the field says about a person; `passes: auto` weighs fields by it"),
+			.describe(
+				"The personal attribute in the field, which determines its weight in `passes: auto`. `id`, `house_number` and `category` use the default normalization. The others ignore case, accents, spaces and punctuation.",
+			),
 		ignoreLeadingZeros,
 		...everyField,
 	}),
@@ -63,7 +80,9 @@ const singleFields = [
 const similarField = z.strictObject({
 	kind: z
 		.literal("similar")
-		.describe(`names that differ in a letter or two, beside another field; each takes ${SAMPLES} keys`),
+		.describe(
+			`A name that may contain a typo, matched with Bloom filters (Schnell et al. 2009). It needs another field, costs ${SAMPLES} keys per record and supports 500,000 records. A pair can be listed under several match numbers, and about 7% of full names that share a family name match falsely.`,
+		),
 	...everyField,
 });
 
@@ -80,15 +99,15 @@ function keysOf<Field extends typeof singleField | typeof anyField>(field: Field
 			.default([{ kind: "text" }] as never)
 			.refine(
 				(fields) => (fields as KeyField[]).some(({ kind }) => kind !== "name" && kind !== "similar"),
-				"many people have names of one sound, or similar ones: compare something else beside it, such as a date of birth",
+				"many people have similar names, so add a field of another kind, such as a date of birth",
 			)
-			.describe("the fields of a key, in order"),
+			.describe("The fields of a key, in order."),
 		separator: z
 			.string()
 			.min(1)
 			.max(8)
 			.optional()
-			.describe("stands between the fields where one key column holds them all"),
+			.describe("The separator between the fields, if one key column holds all of them."),
 	};
 }
 
@@ -113,12 +132,12 @@ export const comparedKeysSchema = z
 			)
 			.optional()
 			.describe(
-				"multi-pass matching: lists of fields, best first, of which one must agree; `auto` derives them from the fields' kinds",
+				"Multi-pass matching: lists of fields, strongest first. Two records match if all fields of one list agree. Names and texts have the parts `.sound` and `.initial`, and dates have `.year` and `.month_day`. `auto` derives up to 64 passes from at most 12 fields, and assumes that `date` is the birth date. A record whose match keys are all shared with other local records counts as `ambiguous`. If only one party receives the result, two of its records may have the same partner.",
 			),
 	})
 	.refine(({ fields }) => fields.filter(({ kind }) => kind === "similar").length <= 1, {
 		path: ["fields"],
-		message: "one field may be similar; the others are equal or not",
+		message: "at most one field may have kind similar",
 	})
 	.superRefine((forms, { addIssue }) => {
 		for (const problem of passProblems(forms)) addIssue({ code: "custom", ...problem });

@@ -1,4 +1,4 @@
-/** Identifiers that a program has treated as numbers. */
+/** Restores identifiers that a spreadsheet or program has treated as numbers. */
 
 const ZERO_DECIMALS = /^(-?\d+)[.,]0+$/;
 /** One thousand or one, depending on the locale. */

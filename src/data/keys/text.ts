@@ -1,4 +1,4 @@
-/** Spellings of a text that count as the same. docs/psi.md states the equivalences. */
+/** Text normalization for keys. docs/reference/data-formats.md lists the equivalences. */
 import { withAsciiDigits } from "./numbers.ts";
 
 export const DIFFERENCES = ["case", "accents", "spaces", "punctuation"] as const;

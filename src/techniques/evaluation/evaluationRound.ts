@@ -1,4 +1,7 @@
-/** The one round of an evaluation: a site's noised tally, and the figures that the sum of all gives. */
+/**
+ * The single round of a federated evaluation: each participant's noisy tally, and the metrics computed from
+ * their sum.
+ */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";

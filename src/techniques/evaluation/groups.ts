@@ -1,4 +1,7 @@
-/** Groups of records that an evaluation compares: by one column, with public categories or edges, as in queries. */
+/**
+ * The groups that an evaluation compares. As in queries, they are defined by one column and its public
+ * categories or bin edges.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset, Floats } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";

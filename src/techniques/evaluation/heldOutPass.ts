@@ -1,4 +1,4 @@
-/** One pass that shows a site's held-out records to a model, block by block, in memory that does not grow with them. */
+/** Streams a participant's test set through a model in blocks, in constant memory. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { chunksUntil } from "../../data/batches/streamedPass.ts";
 import { RecordShaper, type RecordSource } from "../../data/columns.ts";
@@ -36,7 +36,7 @@ export async function exactFigures(records: HeldOutRecords, question: Evaluation
 	if (heldOutRows === 0) {
 		throw new AlthingError(
 			"evaluation.no_records",
-			"The data set has no held-out records: evaluate on a larger one.",
+			"The dataset has no test records. Evaluate on a larger dataset.",
 		);
 	}
 	const shape = shapeOf(description, question.by);
@@ -57,7 +57,7 @@ export async function exactFigures(records: HeldOutRecords, question: Evaluation
 		if (!Array.from(outputs).every(Number.isFinite)) {
 			throw new AlthingError(
 				"model.not_finite",
-				"The model has no finite answer to some records: its training diverged. Train it again with a lower learning rate.",
+				"The model's output is not finite for some records, which means that training diverged. Train it again with a lower learning rate.",
 			);
 		}
 		tally.add(block);

@@ -1,4 +1,4 @@
-/** A trained model of either family as one function from records to what it says of them. */
+/** A common prediction interface for trained neural networks and tree models. */
 import { unitOf } from "../../learning/formats/describedRecords.ts";
 import { type Model, outputUnits } from "../../learning/model.ts";
 import { createTrainer } from "../../learning/trainer.ts";

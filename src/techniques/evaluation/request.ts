@@ -1,4 +1,4 @@
-/** What an evaluation asks of held-out records, here or across a federation. */
+/** The request for a local or federated evaluation: its models and groups. */
 import type { DatasetSchema } from "../../data/schema.ts";
 import type { TallyShape } from "../../learning/measures/tally.ts";
 import { cellCount, type Dimension } from "../queries/spec.ts";

@@ -1,6 +1,6 @@
 /**
- * How good a model is on the held-out records of all participants: one round that adds up their tallies
- * (measures/tally.ts) under noise. To charters and policies it is a query.
+ * Federated evaluation: one round of secure aggregation adds up the participants' noisy tallies of a model's
+ * predictions on their test sets. Charters and policies treat it as a query.
  */
 
 import { z } from "zod";
@@ -43,24 +43,26 @@ const modelName = z.strictObject({
 	job: z
 		.string()
 		.regex(/^[0-9a-f]{1,64}$/)
-		.describe("the whole id of the job that trained it"),
+		.describe("The full ID of the job that trained the model."),
 	hash: z
 		.string()
 		.regex(/^[0-9a-f]{64}$/)
-		.describe("as on its card"),
+		.describe("The model's hash, as shown on its model card."),
 });
 
 export const evaluationJobSchema = queryJobSchema.omit({ query: true }).extend({
 	model: modelName.extend({ kind: z.literal("trained") }),
 	evaluation: z.strictObject({
-		against: modelName.optional().describe("a model to compare it with"),
+		against: modelName.optional().describe("A second model to compare it with."),
 		by: groupsSchema.optional(),
 		sites: z
-			.array(z.string().max(128).refine(isPeerId, "must be a peer id"))
+			.array(z.string().max(128).refine(isPeerId, "must be a peer ID"))
 			.max(MAX_SITES)
-			.refine((sites) => new Set(sites).size === sites.length, "sites must differ")
+			.refine((sites) => new Set(sites).size === sites.length, "must list each member only once")
 			.default([])
-			.describe("members whose noised accuracy and number of records every participant learns"),
+			.describe(
+				"Peer IDs of the members whose individual accuracy and record count are revealed, with noise, to every participant.",
+			),
 		privacy: federatedPrivacySchema,
 		maximumRecordsPerSite: statedRecordCap,
 	}),

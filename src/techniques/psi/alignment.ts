@@ -1,4 +1,4 @@
-/** Keys of job files whose records are put in one order first, alike for all techniques that ask for it. */
+/** The job keys shared by all techniques that first align their records with PSI. */
 import { z } from "zod";
 import { keysSchema, type SingleKeyForms } from "../../data/keys/keyForms.ts";
 import type { Alignment } from "../../jobs/traits.ts";
@@ -12,11 +12,13 @@ export const maximumRecords = z
 	.min(10)
 	.max(20_000_000)
 	.optional()
-	.describe("public: no organization has more records than this; 1000000 by default");
+	.describe("A public upper bound on the number of records at each organization. Defaults to 1,000,000.");
 
 export const alignedKeys = keysSchema
 	.optional()
-	.describe("how keys are written before they are compared; where absent, as the files have them");
+	.describe(
+		"How keys are normalized before they are compared. Without this section, case, accents and punctuation are significant, but 101.0 equals 101. Keys that normalization merges within one organization never match.",
+	);
 
 export function alignmentOf({
 	data,
@@ -34,8 +36,9 @@ export function otherCount(
 	records: number,
 	{ fewest, maximumRecords: most }: Alignment,
 ): string | undefined {
-	if (records < fewest) return `data set ${set} has fewer records here than the ${fewest} of the job`;
+	if (records < fewest)
+		return `dataset ${set} has fewer records here than the ${fewest} that the job requires`;
 	if (records > most)
-		return `data set ${set} may have more records here than the job's ${most} (data.maximumRecords)`;
+		return `dataset ${set} may have more records here than the job's ${most} (data.maximumRecords)`;
 	return undefined;
 }

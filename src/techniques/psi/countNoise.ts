@@ -1,7 +1,7 @@
 /**
- * Noise in a number of common keys, without anybody who sees the exact one. Both organizations know a list of keys that
- * no record has. Who is told the number has all of them among its own; the other one has some, and nobody else knows how
- * many: they are counted as common.
+ * Differentially private noise for the size of an intersection, added so that no party sees the exact size.
+ * Both parties know a list of dummy keys. The recipient lists all of them, and the other party lists a
+ * secret, random number of them, which count as matches.
  */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";

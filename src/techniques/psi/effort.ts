@@ -1,6 +1,6 @@
 /**
- * What a set intersection takes by each protocol, between organizations with as many keys each. To read keys and to write
- * the list takes the same by all of them, and is left out.
+ * Estimates the cost of each PSI protocol for organizations with equally many keys. Reading the keys and
+ * writing the result cost the same in all protocols and are left out.
  */
 
 import { merkleRoot } from "../../../crypto/primitives/merkle.ts";

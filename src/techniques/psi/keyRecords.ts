@@ -1,4 +1,7 @@
-/** The records of one organization by keys that are compared: what stands for each, and which are common. */
+/**
+ * Maps an organization's records to hashed keys, and puts the records of the intersection in an order that
+ * all parties share.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";

@@ -1,4 +1,4 @@
-/** How many organizations can compare their keys, and how many of them can be enough. */
+/** Limits on the number of parties in multi-party PSI, and on its threshold `results.atLeast`. */
 import { isBearable } from "../../../crypto/psi/thresholdShares.ts";
 
 /** Organizations whose keys can be compared at once. */
@@ -11,4 +11,4 @@ export function canBeEnough(atLeast: number, organizations: number): boolean {
 
 /** What is asked of so many, in the words of a refusal. */
 export const ENOUGH =
-	"so many of the organizations that are compared, or fewer: any number of up to 13, 3 of up to 64, or 2";
+	"at most the number of organizations compared. A lower threshold can be any value for up to 13 organizations, 2 or 3 for up to 64, and 2 for more";

@@ -60,9 +60,9 @@ function psiSummary(answer: PsiAnswer): string[] {
 		const found = sum === undefined ? `${matches} keys in common` : `The sum is ${shortened(sum)}`;
 		return [`${found}${error}.${unread}`];
 	}
-	const list = `The list is on the node's machine: ${file}`;
+	const list = `The list is stored on the node's machine: ${file}`;
 	if (ambiguous === undefined)
-		return [`${records} records here are in common, by ${matches} keys.${unread}`, list];
+		return [`${records} records here are in the intersection, matched by ${matches} keys.${unread}`, list];
 	const shared = ambiguous === 0 ? "" : ` ${ambiguous} records could not be told apart from others here.`;
 	return [
 		`${records} records here agree in at least one pass.${unread}${shared}`,

@@ -46,7 +46,7 @@ export function provenAnswer({ blind, points, path, theirs, about }: Question): 
 	if (!verifyMerkleProof(theirs.root, points, about.chunk, theirs.chunks, path))
 		throw new AlthingError(
 			"psi.other_list",
-			"The other organization sent other keys than it had committed to before it saw any.",
+			"The other organization sent keys that differ from the ones it committed to.",
 		);
 	const { secret, key: publicKey } = secretOf(blind);
 	const elements = multiplyElements(secret, points);
@@ -69,7 +69,7 @@ export function confirmedTags({
 	if (verifyCommonFactor({ ...statement, proof })) return tagsOf(elements, ELEMENT_BYTES);
 	throw new AlthingError(
 		"psi.other_secret",
-		"The other organization returned keys that it has not multiplied by the secret it had committed to.",
+		"The other organization returned keys that it did not multiply by the secret it committed to.",
 	);
 }
 

@@ -1,7 +1,7 @@
 /**
- * Names that differ in a letter or two, found by keys that are equal or not. A name becomes a Bloom filter of its pairs of
- * letters (Schnell, Bachteler, Reiher 2009), and samples of the filter's bits become keys (locality-sensitive hashing, for
- * such filters: Durham 2012): the more two filters have in common, the likelier they are to agree in some sample.
+ * Fuzzy name matching by exact keys. A name's bigrams are encoded in a Bloom filter (Schnell, Bachteler and
+ * Reiher 2009), and samples of the filter's bits become keys (locality-sensitive hashing; Durham 2012). The
+ * more bits two filters share, the more likely they agree in some sample.
  */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 
@@ -21,9 +21,10 @@ const bitsOfPairs = new Map<string, Uint16Array>();
 const MAX_PAIRS = 10_000;
 
 /**
- * The keys of a name. Similar names are likely to share one; docs/psi.md has the measured rates.
- * @param name without differences in writing that do not count
- * @returns {@link SAMPLES} keys; none for an empty name
+ * Returns the keys of a name. Similar names are likely to share one; bench/linkage/similarRates.ts measures
+ * the rates.
+ * @param name normalized
+ * @returns {@link SAMPLES} keys, or none for an empty name
  */
 export function sampledKeys(name: string): readonly string[] {
 	if (name === "") return [];

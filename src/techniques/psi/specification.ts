@@ -1,4 +1,6 @@
-/** A job that finds the records which organizations have in common, as its file states it. */
+/**
+ * The job file of private set intersection (PSI): its schema, its hash and the bounds that follow from it.
+ */
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -10,7 +12,7 @@ import { MAX_PASSES } from "./matchKeys/passes.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "./organizations.ts";
 import { shownCount } from "./shownCount.ts";
 
-const organization = z.string().max(64).refine(isPeerId, "must be a peer id, as `althing peers` shows them");
+const organization = z.string().max(64).refine(isPeerId, "must be a peer ID, as shown by `althing peers`");
 const different = (peers: readonly string[]) => new Set(peers).size === peers.length;
 
 /** Of one organization. */
@@ -23,13 +25,13 @@ export const psiJobSchema = z
 		protocol: z
 			.enum(["x25519", "oblivious_transfer", "ristretto255", "shares_of_zero", "published_set"])
 			.describe(
-				"what keys are compared by. `ristretto255` finds out who cheats; `shares_of_zero` is for more than two; with `published_set` a large list is encoded and sent once, and asked about again and again; the others are for organizations that keep to the protocol and are curious about the rest",
+				"The PSI protocol. `x25519` and `oblivious_transfer` are for two semi-honest parties. `ristretto255` adds commitments and proofs that detect a party that changes its keys or its secret. `multi_party` is for up to 100 organizations; `shares_of_zero` is an alias, and is the value that signed jobs show. `published_set` sends a large encoded list once, which later jobs query again.",
 			)
 			.default("x25519"),
 		description: jobDescription,
 		data: z.strictObject({
 			set: jobName.describe(
-				"name under which all organizations registered their records, each with a key column and columns of its own",
+				"The name under which every organization registered its dataset. Each dataset needs a key column; the other columns may differ.",
 			),
 			from: z
 				.array(organization)
@@ -38,36 +40,38 @@ export const psiJobSchema = z
 				.refine(different, "name each organization once")
 				.optional()
 				.describe(
-					"peer ids of the organizations whose records are compared; needed where others take part, too, who learn nothing",
+					"Peer IDs of the organizations whose records are compared. Required if the job has other participants, which do not learn the result.",
 				),
 			publishedBy: organization
 				.optional()
 				.describe(
-					"with protocol published_set: peer id of the organization with the large list; the other one alone learns which of its own records are on it",
+					"With `published_set`, the peer ID of the organization that has the large list. Only the other organization learns which of its records are on it. The encoded list takes 32 bytes per record, in `results/.published` at both nodes. It is sent again if the dataset is registered again, the list is deleted or the normalization rules change.",
 				),
 			maximumRecords: z
 				.int()
 				.min(1)
 				.max(MAX_KEYS)
 				.default(1_000_000)
-				.describe("public: no organization has more; what memory is planned for"),
+				.describe(
+					"A public upper bound on the number of records at each organization. A node needs about 200 MB of memory, plus 180 bytes per record with `oblivious_transfer` or up to 400 with `multi_party`. Keys take about 100 bytes per record on disk, in `results/.under-way`.",
+				),
 			maximumKeysQueried: z
 				.int()
 				.min(1)
 				.max(MAX_KEYS)
 				.optional()
 				.describe(
-					"public: most keys on the list of an organization that learns the result, padding included; the other organizations refuse a longer list. By default only `maximumRecords` limits it",
+					"A public upper bound on a recipient's list of keys, padding included. The other organizations refuse a longer list. A record counts once per pass, and 40 times with a `similar` name. If the bound exceeds the remaining key quota, the job waits for approval. By default, only `maximumRecords` limits the list.",
 				),
 		}),
-		keys: comparedKeysSchema.prefault({}).describe("how keys are written before they are compared"),
+		keys: comparedKeysSchema.prefault({}).describe("How keys are normalized before they are compared."),
 		results: z
 			.strictObject({
 				kind: z
 					.enum(["records", "count", "sum"])
 					.default("records")
 					.describe(
-						"the records that all have, in a file at the organization that learns them; only how many there are; or only the sum of a column over them",
+						"`records` writes the intersection to a file at each recipient. `count` reveals only its size, and `sum` only the sum of a column over it; both require `x25519`. If records share a key, a sum uses their largest value.",
 					),
 				atLeast: z
 					.int()
@@ -75,33 +79,37 @@ export const psiJobSchema = z
 					.max(MAX_COMPARED)
 					.optional()
 					.describe(
-						"with protocol shares_of_zero: each organization learns which of its own records at least so many have, counting itself; by default, all must have them",
+						"With `multi_party`, each recipient learns which of its own records at least this many organizations hold, itself included. By default, all must hold them. Any value works for up to 13 organizations, at most 3 for up to 64, and 2 for up to 100.",
 					),
 				value: z
 					.strictObject({
-						of: organization.describe("peer id of the organization whose column is added up"),
-						column: z.string().min(1).max(200).describe("name of a column of numbers in its description"),
+						of: organization.describe("The peer ID of the organization whose column is summed."),
+						column: z
+							.string()
+							.min(1)
+							.max(200)
+							.describe("The name of a numeric column in that organization's schema."),
 						largest: z
 							.number()
 							.positive()
-							.describe("public: larger values count as this one, those below 0 as 0"),
+							.describe("A public upper bound. Values are clamped to the range from 0 to this bound."),
 						steps: z
 							.int()
 							.min(1)
 							.max(100)
 							.default(20)
 							.describe(
-								"from 0 to `largest`, which values are rounded to by chance, so that sums are right on average; time grows with them",
+								"Values are stochastically rounded to this many steps between 0 and `largest`, so the sum is unbiased. Time and noise, measured in steps, grow in proportion.",
 							),
 					})
 					.optional()
-					.describe("what is added up; for `kind: sum` alone"),
+					.describe("The column to sum. Only for `kind: sum`."),
 				to: z
 					.array(organization)
 					.min(1)
 					.refine(different, "name each organization once")
 					.optional()
-					.describe("peer ids of who learns the result; all by default"),
+					.describe("Peer IDs of the organizations that learn the result. Defaults to all."),
 			})
 			.prefault({}),
 		privacy: z
@@ -109,15 +117,19 @@ export const psiJobSchema = z
 				z.strictObject({
 					mechanism: z
 						.literal("site_gaussian")
-						.describe("of a count or a sum: each organization adds noise to what the other is told"),
+						.describe(
+							"For a count or sum: each organization adds noise to the result that the other receives.",
+						),
 					epsilon: z.number().min(0.01).max(100),
 					delta: z.number().positive().max(1e-2),
 				}),
 				z.strictObject({
-					mechanism: z.literal("none").describe("exact results; charter and policies must allow it"),
+					mechanism: z
+						.literal("none")
+						.describe("Exact results. The charter and the participants' policies must allow them."),
 				}),
 			])
-			.describe("what the result promises each record"),
+			.describe("The privacy guarantee for each record."),
 		aggregation: z.strictObject({ phaseTimeoutMs }).prefault({}),
 	})
 	.refine(({ data, results }) => results.to?.every((peer) => data.from?.includes(peer) ?? true) ?? true, {
@@ -126,7 +138,7 @@ export const psiJobSchema = z
 	})
 	.refine(({ protocol, data }) => (protocol === "published_set") === (data.publishedBy !== undefined), {
 		path: ["data", "publishedBy"],
-		message: "says whose list is published, and is for protocol published_set alone",
+		message: "is required with protocol published_set, and not allowed with other protocols",
 	})
 	.refine(
 		({ data: { publishedBy, from }, results: { to } }) =>
@@ -134,12 +146,12 @@ export const psiJobSchema = z
 			((from?.includes(publishedBy) ?? true) && to?.includes(publishedBy) !== true),
 		{
 			path: ["data", "publishedBy"],
-			message: "one of the two organizations publishes its list, and the other one alone learns the result",
+			message: "must be one of the two organizations, and only the other one may learn the result",
 		},
 	)
 	.refine(({ results }) => (results.kind === "sum") === (results.value !== undefined), {
 		path: ["results", "value"],
-		message: "a sum needs a column, and nothing else does",
+		message: "is required with results.kind sum, and not allowed with other kinds",
 	})
 	.refine(({ data, results: { value } }) => value === undefined || (data.from?.includes(value.of) ?? true), {
 		path: ["results", "value", "of"],
@@ -147,24 +159,24 @@ export const psiJobSchema = z
 	})
 	.refine((spec) => mostKeys(spec) <= MAX_KEYS, {
 		path: ["data", "maximumRecords"],
-		message: `the steps of a sum, passes or similar names make several keys of each record, and ${MAX_KEYS} at most are compared: say fewer steps or passes, or how many records there really are`,
+		message: `sum steps, passes and similar names give each record several keys, and at most ${MAX_KEYS} keys can be compared. Use fewer steps or passes, or lower data.maximumRecords`,
 	})
 	.refine((spec) => spec.keys.passes === undefined || linksTwo(spec), {
 		path: ["keys", "passes"],
 		message:
-			"passes link the records of two organizations; a count or sum would count a person once for each pass, and protocol shares_of_zero compares one key for each record",
+			"passes can only link the records of two organizations. A count or sum would count a person once per pass, and protocol multi_party compares one key for each record",
 	})
 	.refine((spec) => spec.keys.fields.every(({ kind }) => kind !== "similar") || linksTwo(spec), {
 		path: ["keys", "fields"],
-		message: "similar names are for the records that two organizations have in common",
+		message: "similar names require results.kind records and a two-party protocol",
 	})
 	.refine(({ protocol, results }) => results.kind === "records" || protocol === "x25519", {
 		path: ["protocol"],
-		message: "a number alone takes x25519; by the others an organization learns which keys are common",
+		message: "a count or sum requires x25519, because the other protocols reveal which keys match",
 	})
 	.refine(({ protocol, results }) => results.atLeast === undefined || protocol === "shares_of_zero", {
 		path: ["results", "atLeast"],
-		message: "is for records of more than two organizations, which take protocol shares_of_zero",
+		message: "requires protocol multi_party",
 	})
 	.refine(
 		({ data: { from }, results: { atLeast } }) =>
@@ -173,11 +185,12 @@ export const psiJobSchema = z
 	)
 	.refine(({ protocol, data }) => protocol === "shares_of_zero" || (data.from?.length ?? 2) === 2, {
 		path: ["data", "from"],
-		message: "this protocol compares the records of two organizations; more take protocol shares_of_zero",
+		message: "this protocol compares the records of two organizations. For more, use protocol multi_party",
 	})
 	.refine(({ privacy, results }) => results.kind !== "records" || privacy.mechanism === "none", {
 		path: ["privacy", "mechanism"],
-		message: "common records are exact: say none, or ask for results.kind count or sum",
+		message:
+			"this job reveals the exact intersection, so it cannot be differentially private. Set privacy.mechanism to none, or results.kind to count or sum",
 	});
 
 export type PsiJob = z.infer<typeof psiJobSchema>;

@@ -1,4 +1,7 @@
-/** Private set intersection: organizations learn which records they have in common, and nothing of the others. */
+/**
+ * Private set intersection (PSI) as a technique: organizations learn which keys they have in common.
+ * psi/disclosure.ts states what else each protocol reveals.
+ */
 
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -54,7 +57,7 @@ export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 		whenAbsent: "x25519",
 		inadvisable: ({ protocol, data }, { participants }) =>
 			protocol === "shares_of_zero" && (data.from?.length ?? participants) === 2
-				? "It is for more than two organizations: the others go on after a crash, or name who cheats."
+				? "It is meant for more than two organizations. The two-party protocols can resume after a crash or detect cheating."
 				: undefined,
 		effort: async (spec, { participants }, records) =>
 			(await import("./effort.ts")).psiEffort(spec, spec.data.from?.length ?? participants, records),
@@ -85,7 +88,7 @@ function traits(spec: PsiJob): JobTraits {
 			if (participants <= most) return;
 			throw new AlthingError(
 				"job.invalid",
-				`Records of ${most} organizations at most are compared by protocol ${protocol}, and ${participants} take part: name those whose records are meant under data.from, or take protocol shares_of_zero.`,
+				`Protocol ${protocol} compares at most ${most} organizations, but ${participants} take part. List the ones to compare in data.from${most === 2 ? ", or use protocol multi_party" : ""}.`,
 			);
 		},
 		promise: privacy.mechanism === "none" ? undefined : privacy,
@@ -109,11 +112,11 @@ function tooManyCorrupt(
 ): AlthingError {
 	const advice =
 		results === "records"
-			? "Say protocol: ristretto255, under which cheats are found out."
-			: "Ask for the records that both have, under protocol: ristretto255; a number alone has no proof.";
+			? "Use protocol ristretto255, which detects cheating."
+			: "Counts and sums have no proofs. Use results.kind records with protocol ristretto255.";
 	return new AlthingError(
 		"job.too_many_corrupt",
-		`The charter assumes up to ${corruption} corrupt members, and protocol ${protocol} is for those that keep to it. ${advice}`,
+		`The charter assumes up to ${corruption} corrupt members, but protocol ${protocol} is secure against semi-honest parties only. ${advice}`,
 		{ corruption, threshold: 0 },
 	);
 }
@@ -179,7 +182,7 @@ function unfit(
 ): Unfit | undefined {
 	const { data, keys } = spec;
 	if (description.key === undefined)
-		return { code: "psi.no_key", reason: `data set ${data.set} is registered here without a key column` };
+		return { code: "psi.no_key", reason: `dataset ${data.set} is registered here without a key column` };
 	const columns = keyColumnsOf(description).length;
 	const fits = columns === 1 ? keys.separator !== undefined : columns === keys.fields.length;
 	if (keys.fields.length > 1 && !fits)
@@ -190,7 +193,7 @@ function unfit(
 	if (trainingRows + heldOutRows > data.maximumRecords)
 		return {
 			code: "psi.too_many_records",
-			reason: `data set ${data.set} may have more records here than the job's ${data.maximumRecords} (data.maximumRecords)`,
+			reason: `dataset ${data.set} may have more records here than the job's ${data.maximumRecords} (data.maximumRecords)`,
 		};
 	const listed = (trainingRows + heldOutRows) * keysARecord(keys);
 	if (peer !== undefined && isRecipient(spec, peer) && listed > maximumKeysQueried(spec))

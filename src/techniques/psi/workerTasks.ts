@@ -1,4 +1,4 @@
-/** What worker threads do for a set intersection: hash keys to points, multiply points, find tags that are alike. */
+/** The worker tasks of Diffie-Hellman PSI: hashing keys to points, multiplying points and matching tags. */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { TAG_BYTES, tagsOf } from "../../../crypto/psi/commonTags.ts";
 import { elementsOfHashes, multiplyElements, secretOf } from "../../../crypto/psi/ristrettoPoints.ts";
@@ -109,7 +109,8 @@ export const psiWorkerTasks: PsiWorkerTasks = {
 /** Keys of a list are different, and so are their tags: no own records are to blame. */
 function asTheirs(cause: unknown): unknown {
 	if (!hasCode(cause, "psi.same_keys")) return cause;
-	const what = "The other organization sent millions of keys that are alike, which no list has.";
+	const what =
+		"The other organization sent millions of nearly identical keys, which a valid list never contains.";
 	return new AlthingError("psi.malformed", what, {}, { cause });
 }
 

@@ -1,4 +1,4 @@
-/** From the noisy sum to an answer: post-processing only, so nothing here costs privacy. */
+/** Turns the noisy sum into a query's answer. This is post-processing, so it costs no privacy. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Caveats } from "./caveats.ts";
 import { countEstimate, type Estimate, gaussianLaw, linearEstimate, type NoiseLaw } from "./estimate.ts";
@@ -43,7 +43,7 @@ export function releaseQuery(
 	if (sum.length !== plan.length) {
 		throw new AlthingError(
 			"query.wrong_length",
-			`The sum has ${sum.length} coordinates, the query's plan ${plan.length}.`,
+			`The sum has ${sum.length} coordinates, but the query's plan has ${plan.length}.`,
 		);
 	}
 	const units = plan.unitsPerRecord;

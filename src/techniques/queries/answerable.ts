@@ -1,4 +1,4 @@
-/** Whether a question can be asked of described records, found out without any. */
+/** Checks a query against a dataset's schema, without reading any record. */
 
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";

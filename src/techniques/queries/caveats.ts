@@ -1,4 +1,4 @@
-/** What an answer says about its own limits. All of it follows from the query, the schema and the noised answer. */
+/** The warnings on a query's answer. They depend only on the query, the schema and the noisy answer. */
 
 import { type Bounds, columnsOf, dayOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";

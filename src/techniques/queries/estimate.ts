@@ -1,4 +1,7 @@
-/** A number from a noisy release, with what the noise alone makes of it: its law is public, so this is post-processing. */
+/**
+ * Estimates with confidence intervals for the noise. The noise distribution is public, so this is
+ * post-processing.
+ */
 
 /** The law of the noise in each coordinate of a released vector, independent between coordinates. */
 export interface NoiseLaw {

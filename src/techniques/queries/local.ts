@@ -1,4 +1,4 @@
-/** A query answered by one site on its own records, with noise that nobody else must be trusted for. */
+/** Local queries: one organization answers on its own records and adds all the noise itself (central DP). */
 import { AlthingError } from "../../../crypto/error.ts";
 import { aboveStatedCap, recordCap } from "../../jobs/keys/recordCap.ts";
 import { type PrivacyEvent, selfComposed } from "../../privacy/accounting/events.ts";
@@ -29,7 +29,7 @@ export function withRoomFor(spec: QuerySpec, publicSize: number, minStatedCap = 
 		return { ...spec, maximumRecordsPerSite: Math.max(1, publicSize) };
 	const reason =
 		refusal?.reason ??
-		`the dataset has a public size of ${publicSize} records, and queries have room for ${RECORDS_RANGE}`;
+		`the dataset has a public size of ${publicSize} records, but queries support at most ${RECORDS_RANGE}`;
 	throw new AlthingError("policy.many_records", `The query is refused: ${reason}. Nothing was charged.`, {
 		publicSize,
 	});

@@ -1,13 +1,15 @@
 /**
- * One site's un-noised contribution to a query: integers, exact, in any order of the records.
+ * A participant's contribution to a query before noise: exact integers that do not depend on the order of the
+ * records.
  *
- * Sums. A value v, clamped to its bounds and divided by the largest one M, becomes the integer
- * k = round(F v / M), |k| <= F = 2^22. Sums of these are exact in doubles up to 2^31 records, so no
- * record's presence moves the others' part (no floating-point sum has that, Casacuberta et al.
- * 2022). The site's sum a is then rounded to U units a record: floor((a + c/2) / c) with
- * c = F / U an integer. For |k| <= F, |floor((a + k)/c) - floor(a/c)| <= ceil(|k| / c) <= U: the
- * rounding adds nothing to the sensitivity. Clamping to the coordinate bound is 1-Lipschitz, and
- * never takes effect: a dataset whose public size exceeds the record cap is refused (jobs/recordCap.ts).
+ * A value v is clamped to its bounds, whose largest magnitude is M, and becomes the integer k = round(F v /
+ * M), with |k| <= F = 2^22. Sums of these integers are exact in doubles for up to 2^31 records, so no record
+ * changes how the others are rounded. Floating-point sums lack this property (Casacuberta et al. 2022).
+ *
+ * The participant's sum a is then rounded to U units per record: floor((a + c/2) / c), where c = F / U is an
+ * integer. For |k| <= F, |floor((a + k)/c) - floor(a/c)| <= ceil(|k| / c) <= U, so rounding adds nothing to
+ * the sensitivity. Clamping to the coordinate bound is 1-Lipschitz and never takes effect, because a dataset
+ * whose public size exceeds the record cap is refused (jobs/keys/recordCap.ts).
  */
 import { nodeAbove } from "./quantileTree.ts";
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "./records.ts";

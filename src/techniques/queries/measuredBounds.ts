@@ -1,7 +1,7 @@
 /**
- * Bounds of a column that nobody knows beforehand, from noisy counts in cells that are the same for every column:
- * between powers of two, to both sides of zero. What follows from the counts costs nothing more. (Approximate bounds:
- * Wilson et al. 2020, "Differentially Private SQL with Bounded User Contribution", section 5.1.)
+ * Estimates a column's unknown bounds from a noisy histogram whose bins lie between powers of two on both
+ * sides of zero. The estimate is post-processing. See Wilson et al. 2020, "Differentially Private SQL with
+ * Bounded User Contribution", section 5.1.
  */
 
 const MIN_EXPONENT = -20;

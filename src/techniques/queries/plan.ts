@@ -1,15 +1,14 @@
 /**
- * Everything that follows from a query and its participants: the layout of the summed vector, the
- * integer units, each site's share of the noise, and the event a record is charged. A pure
- * function of public inputs, so every site derives the same plan.
+ * The plan of a federated query: the vector's layout, the integer units, each participant's noise share and
+ * the privacy event that is charged. The plan is a pure function of public inputs, so every participant
+ * derives the same one.
  *
- * Encoding. Every coordinate is an integer sum over a site's records to which one record adds at
- * most `unitsPerRecord` = U in absolute value: U for a counted record, a multiple of 1/U of the
- * largest value for a value (siteVector.ts has the rounding and its proof). A record touches
- * `touched` coordinates, so its L2 sensitivity is U sqrt(touched), exactly.
+ * Each coordinate is an integer sum to which one record adds at most U = `unitsPerRecord` in absolute value
+ * (localVector.ts has the rounding and its proof). A record touches `touched` coordinates, so the L2
+ * sensitivity is exactly U sqrt(touched).
  *
- * Across sites the noise is added in shares (src/privacy/noiseShares.ts), and the released sum is
- * charged as a Gaussian (src/privacy/integerNoise.ts). No secret sampling, no amplification.
+ * The noise is distributed over the participants (src/privacy/noiseShares.ts), and the sum is charged as a
+ * Gaussian mechanism, without amplification by sampling.
  */
 
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
@@ -137,7 +136,7 @@ function requireNegligibleSlack({ privacy }: Asked, plan: QueryPlan, who: Partic
 	if (slack <= DELTA_RESERVE * privacy.delta) return;
 	throw new AlthingError(
 		"query.delta_too_small",
-		`At epsilon ${privacy.epsilon} a delta of ${privacy.delta} cannot be kept: the distance of sampled noise to its exact law alone comes to ${slack.toPrecision(2)}, of which a hundredth of delta must have room. Lower epsilon or raise delta.`,
+		`At epsilon ${privacy.epsilon}, a delta of ${privacy.delta} cannot be guaranteed. The noise sampler's error alone is ${slack.toPrecision(2)}, and may use only a hundredth of delta. Lower epsilon or raise delta.`,
 		{ epsilon: privacy.epsilon, delta: privacy.delta, slack },
 	);
 }
@@ -147,7 +146,7 @@ function multiplierOf({ privacy }: Asked): number {
 	if (privacy.delta === undefined) {
 		throw new AlthingError(
 			"query.needs_delta",
-			"Noise that several sites add in shares is Gaussian, which needs a delta: give privacy.delta (say 1e-6), or ask one site alone.",
+			"A federated query uses distributed Gaussian noise, which needs a delta. Set privacy.delta (for example, 1e-6), or run a local query.",
 		);
 	}
 	const calibrated = calibrateNoiseMultiplier({

@@ -1,4 +1,6 @@
-/** The one round of a query job: a site's noised integers, and the answer that their sum gives. */
+/**
+ * The single round of a query job: each participant's noisy integers, and the answer computed from their sum.
+ */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";

@@ -1,4 +1,4 @@
-/** A site's records as queries read them: columns by name, conditions, cells. */
+/** Gives queries access to a participant's records: columns by name, filters and histogram cells. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset, Floats } from "../../data/dataset.ts";
 import { categoryIndex } from "../../data/features/categories.ts";
@@ -40,7 +40,7 @@ function columnOf({ dataset, label, features: kinds }: QueryRecords, given: stri
 	if (index < 0) {
 		throw new AlthingError(
 			"query.unknown_column",
-			`The records have no column "${name}". Ask for one of their columns, or give the data set that has it.`,
+			`The records have no column "${name}". Check the name, or query a dataset that has this column.`,
 			{ column: name },
 		);
 	}
@@ -149,7 +149,7 @@ function categoryCodes({ name, names }: Column): (category: Category) => number 
 		if (number !== undefined) return number;
 		throw new AlthingError(
 			"query.not_categorical",
-			`Column "${name}" holds numbers; the category "${category}" is a text. Give a number.`,
+			`Column "${name}" holds numbers, but the category "${category}" is text. Use a number.`,
 			{ column: name },
 		);
 	};

@@ -1,11 +1,11 @@
 /**
- * Private query release: a list of queries, each answered by the exponential mechanism over its
- * public domain of answers, one epsilon divided over the queries. For one site and pure epsilon;
- * a federation answers under secure aggregation, where only noisy sums can be had (plan.ts).
+ * Private query release: the exponential mechanism answers each query of a list from a public set of
+ * candidates, and the queries share one pure epsilon. It runs at one organization only, because secure
+ * aggregation yields only noisy sums (plan.ts).
  *
- * Score of a candidate answer: minus its distance to the true answer, in whole numbers, so that one
- * record moves it by at most what it moves the answer; for the most frequent category the count
- * itself; for a quantile the distance in ranks (privateQuantile.ts).
+ * A candidate's score is minus its distance to the true answer, in integers, so one record moves the score no
+ * more than it moves the answer. The score of a most frequent category is its count, and the score of a
+ * quantile is minus its distance in ranks.
  */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -24,7 +24,7 @@ const answersSchema = z
 	.strictObject({ least: z.number(), largest: z.number(), step: z.number().positive() })
 	.refine(({ least, largest }) => least < largest, "largest must be above least")
 	.refine(({ least, largest, step }) => (largest - least) / step <= 65_535, "at most 65,536 answers")
-	.describe("the public domain: least, least + step, .. up to largest");
+	.describe("The public candidate answers: `least`, `least` + `step` and so on, up to `largest`.");
 
 const common = {
 	where: whereSchema,
@@ -33,7 +33,7 @@ const common = {
 		.positive()
 		.max(1e6)
 		.default(1)
-		.describe("this query's part of the budget, relative to the others'"),
+		.describe("This query's share of epsilon, relative to the other queries' weights."),
 };
 
 const questionSchema = z.discriminatedUnion("kind", [
@@ -59,14 +59,14 @@ type ReleaseQuery = z.infer<typeof questionSchema>;
 
 /** Queries to be answered together, checked; unknown keys are refused. */
 export const queryReleaseSchema = z.strictObject({
-	epsilon: z.number().min(1e-3).max(100).describe("of all queries together"),
+	epsilon: z.number().min(1e-3).max(100).describe("The total epsilon of all queries."),
 	queries: z
 		.array(questionSchema)
 		.min(1)
 		.max(1000)
 		.refine(
 			(queries) => queries.reduce((total, query) => total + answerCount(query), 0) <= MAX_ANSWERS,
-			`all queries together have at most ${MAX_ANSWERS} answers to choose among`,
+			`the queries may have at most ${MAX_ANSWERS} candidate answers in total`,
 		),
 });
 
@@ -197,7 +197,7 @@ function nearestAnswer(
 	if (![least, largest].every((end) => Math.abs(toSteps(end)) <= FARTHEST_STEPS)) {
 		throw new AlthingError(
 			"query.bad_domain",
-			`The answers from ${least} to ${largest} lie too far out for what one record can add (${unit}). Choose a domain that the answer can be in.`,
+			`The candidate answers from ${least} to ${largest} are too large compared with one record's contribution (${unit}). Choose a range that can contain the answer.`,
 		);
 	}
 	const rate = epsilon / (2 * unit);

@@ -1,6 +1,6 @@
 /**
- * What an analyst may ask of records: the query, its public domain (bounds, edges, categories)
- * and its privacy parameters. Everything here is public and fixed before a record is read.
+ * The schemas of queries: their kinds, public domains (bounds, edges, categories) and privacy parameters. All
+ * of these are public and fixed before any record is read.
  */
 
 import { z } from "zod";
@@ -8,15 +8,21 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { statedRecordCap } from "../../jobs/keys/recordCap.ts";
 import { explainIssues, issueText } from "../../yaml/issues.ts";
 
-export const columnName = z.string().min(1).max(200).describe("name of a column in every site's file");
+export const columnName = z
+	.string()
+	.min(1)
+	.max(200)
+	.describe("The name of a column that every participant's dataset has.");
 /** The range of a 32-bit float, which keeps sums and squares of values finite. */
 const MAX_VALUE = 3.5e38;
 export const boundsSchema = z
 	.tuple([z.number(), z.number()])
 	.refine(([least, largest]) => least < largest, "the lower bound must be below the upper one")
-	.refine((bounds) => bounds.every((bound) => Math.abs(bound) <= MAX_VALUE), "the bounds lie too far out")
-	.refine(([least, largest]) => (largest - least) / 2 > 0, "the bounds lie too close together")
-	.describe("public bounds [least, largest]; values beyond are clamped to them");
+	.refine((bounds) => bounds.every((bound) => Math.abs(bound) <= MAX_VALUE), "the bounds are too large")
+	.refine(([least, largest]) => (largest - least) / 2 > 0, "the bounds are too close together")
+	.describe(
+		"Public bounds, `[min, max]`, to which values are clamped. The result repeats them in `clampedTo`, but does not reveal how many values were clamped. Bounds narrower than the schema's add the warning `query.clamped`.",
+	);
 /** A class by its name, or the number itself for a numeric column. */
 const categorySchema = z.union([z.string().min(1).max(200), z.number()]);
 
@@ -32,7 +38,7 @@ export const categoricalSchema = z.strictObject({
 		.min(2)
 		.max(65_536)
 		.refine(differ, "categories must differ")
-		.describe("the public list of values; records with any other value are counted nowhere"),
+		.describe("The public list of values. Records with any other value are not counted."),
 });
 
 const binnedSchema = z.strictObject({
@@ -43,13 +49,13 @@ const binnedSchema = z.strictObject({
 		.max(65_537)
 		.refine((edges) => edges.every((edge, i) => i === 0 || edges[i - 1]! < edge), "edges must increase")
 		.describe(
-			"public edges: cell i holds edges[i] <= value < edges[i + 1], the last cell its upper edge too",
+			"Public bin edges. Cell i holds values from edges[i] up to but excluding edges[i + 1]. The last cell includes its upper edge.",
 		),
 });
 
 export const dimensionSchema = z
 	.union([categoricalSchema, binnedSchema])
-	.describe("a column with its public categories, or with public edges of cells");
+	.describe("A column with its public categories or bin edges.");
 
 const conditionSchema = z.union([
 	z.strictObject({ column: columnName, equals: categorySchema }),
@@ -58,18 +64,26 @@ const conditionSchema = z.union([
 		between: z
 			.tuple([z.number(), z.number()])
 			.refine(([least, largest]) => least <= largest, "the lower end must not exceed the upper one")
-			.describe("both ends included"),
+			.describe("A range that includes both ends."),
 	}),
 ]);
 
-const epsilonSchema = z.number().min(1e-3).max(100).describe("privacy loss that the answer may cost");
+const epsilonSchema = z
+	.number()
+	.min(1e-3)
+	.max(100)
+	.describe(
+		"The privacy budget that the answer spends. At delta 1e-6, values from about 35 to 50 upward are refused with `query.delta_too_small`.",
+	);
 const deltaSchema = z.number().positive().max(1e-2);
 
 /** At one site. */
 const privacySchema = z.union([
 	z.strictObject({
 		epsilon: epsilonSchema,
-		delta: deltaSchema.optional().describe("without it the answer has pure epsilon, by Laplace noise"),
+		delta: deltaSchema
+			.optional()
+			.describe("Without a delta, the answer has Laplace noise and satisfies pure differential privacy."),
 	}),
 	z.strictObject({
 		noiseMultiplier: z
@@ -77,7 +91,7 @@ const privacySchema = z.union([
 			// Less noise would have an epsilon at which its distance to the exact law is no trifle (plan.ts).
 			.min(0.2)
 			.max(1e6)
-			.describe("standard deviation of Gaussian noise over the query's L2 sensitivity"),
+			.describe("The standard deviation of the Gaussian noise, divided by the query's L2 sensitivity."),
 	}),
 ]);
 
@@ -88,19 +102,21 @@ export const federatedPrivacySchema = z.strictObject({
 		.number({
 			error: ({ input }) =>
 				input === undefined
-					? "a delta is needed: noise that several sites add in shares is Gaussian"
+					? "a delta is needed, because federated queries use distributed Gaussian noise"
 					: undefined,
 		})
 		.positive()
 		.max(1e-2)
-		.describe("e.g. 1e-6: noise that several sites add in shares is Gaussian"),
+		.describe(
+			"The delta of the guarantee, such as 1e-6. It is required because the distributed noise is Gaussian.",
+		),
 });
 
 export const whereSchema = z
 	.array(conditionSchema)
 	.max(16)
 	.default([])
-	.describe("conditions that must all hold for a record");
+	.describe("Conditions that a record must all satisfy. Every record is charged, whether or not it matches.");
 
 /** Most cells that one query may have. */
 const MAX_DOMAIN = 65_536;
@@ -128,13 +144,13 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 				.min(1)
 				.max(7)
 				.default(5)
-				.describe("the bounds are divided into 4^levels cells of equal width: the answer's resolution"),
+				.describe("The answer's resolution: the bounds are divided into 4^levels cells of equal width."),
 			...common,
 		}),
 		z.strictObject({
 			kind: z.literal("topK"),
 			by: categoricalSchema,
-			k: z.int().min(1).max(1000).describe("how many of the most frequent categories are named"),
+			k: z.int().min(1).max(1000).describe("The number of most frequent categories to return."),
 			...common,
 		}),
 		z

@@ -1,4 +1,4 @@
-/** The exact sums of a query over all records of a source: chunk by chunk, to the same bits as at once. */
+/** Computes a query's exact sums chunk by chunk. The result is bit-identical to the in-memory one. */
 
 import { chunksUntil } from "../../data/batches/streamedPass.ts";
 import type { ColumnChunk, RecordSource } from "../../data/columns.ts";

@@ -1,4 +1,7 @@
-/** A question to the records of all participants: one round, whose answer everybody learns. */
+/**
+ * Federated queries as a technique: one round of secure aggregation, whose noisy answer every participant
+ * learns.
+ */
 
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";

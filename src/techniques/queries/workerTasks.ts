@@ -1,4 +1,4 @@
-/** What a worker thread does for a query job. */
+/** The worker tasks of a query job. */
 
 import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
 import { passedFor } from "../../jobs/passes.ts";

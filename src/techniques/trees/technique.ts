@@ -1,4 +1,7 @@
-/** Models for tables, trained by rounds of secure sums: in a federation, or by one organization alone. */
+/**
+ * Boosted trees and explainable boosting as a technique. They train on histograms, summed by secure
+ * aggregation in a federation or computed by a single organization.
+ */
 
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
@@ -59,7 +62,7 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 		if (length <= MAX_COORDINATES) return resolved;
 		throw new AlthingError(
 			"job.model_mismatch",
-			`model: a round's histograms would have ${length} values, and may have ${MAX_COORDINATES}; ask for less depth, or for fewer leaves, columnsPerSplit, bins or pairs`,
+			`model: a round's histograms would have ${length} values, but at most ${MAX_COORDINATES} are allowed. Lower depth, leaves, columnsPerSplit, bins or pairs.`,
 			{ length },
 		);
 	},
@@ -140,6 +143,6 @@ function unfit(spec: ResolvedTreeJob, own: OwnRecords): Unfit | undefined {
 	if (other !== undefined || own.trainingRows <= spec.data.maximumRecordsPerSite) return other;
 	return {
 		code: "job.too_many_records",
-		reason: `this site may have more records than the job's sums have room for; set data.maximumRecordsPerSite to ${own.trainingRows} or more`,
+		reason: `this organization may have more records than the job's sums have room for; set data.maximumRecordsPerSite to ${own.trainingRows} or more`,
 	};
 }

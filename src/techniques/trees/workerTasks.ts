@@ -1,4 +1,4 @@
-/** What a worker thread does for a job that trains a model for tables. */
+/** The worker tasks of a tree job. */
 
 import type { JobCache } from "../../jobs/jobCache.ts";
 import type { LocalJob } from "../../jobs/localJob.ts";

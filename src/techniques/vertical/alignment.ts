@@ -1,6 +1,7 @@
 /**
- * Whether all organizations have the same records in the same order. They were put in one by a private set intersection
- * (protocols/psi/many), which gives each a digest that nobody else can guess; the first round compares these in sums.
+ * Checks that all organizations have the same records in the same order. Multi-party PSI (protocols/psi/many)
+ * gives each a digest of the order that outsiders cannot guess, and the first round compares the digests
+ * under secure aggregation.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 
@@ -42,6 +43,6 @@ export function requireAligned(sum: Uint32Array, survivors: number): void {
 	if (areAligned(sum, survivors)) return;
 	throw new AlthingError(
 		"vertical.misaligned",
-		"The organizations do not have their common records in the same order, as after one of them was restored from an older backup. Submit the job anew.",
+		"The organizations do not have their common records in the same order, which can happen after one is restored from an older backup. Submit the job again.",
 	);
 }

@@ -1,4 +1,7 @@
-/** Whether a split model has stopped improving. It follows from the held-out losses, which every participant learns anyway. */
+/**
+ * Decides whether a split model has converged. It uses only the test losses, which every participant already
+ * learns.
+ */
 import { type AnswerWarning, warningsField } from "../../jobs/results/answerWarnings.ts";
 import { scheduleOf } from "./schedule.ts";
 import type { VerticalJob } from "./verticalSpec.ts";
@@ -27,7 +30,7 @@ export function splitModelAnswer(
 	const hasSettled =
 		change !== null && change <= SETTLED_WITHIN * heldOutLoss! && !drifts(losses[0]!, late, change);
 	const advice =
-		"its held-out loss has not settled. If the loss is falling, raise training.epochs or training.learningRate. If it swings, lower the learning rate.";
+		"its test loss has not settled. If the loss is falling, raise training.epochs or training.learningRate. If it oscillates, lower the learning rate.";
 	return {
 		epochs,
 		heldOutLoss,

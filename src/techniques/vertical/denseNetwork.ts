@@ -1,7 +1,7 @@
 /**
- * A part of a split network: dense layers with tanh between them and a linear last one, in double
- * precision. Its errors come from elsewhere (through the cut), which the compiled training graphs of
- * src/learning, made for whole models with a loss at their end, have no place for.
+ * One part of a split network: dense layers in double precision, with tanh between them and a linear output.
+ * Its error signal arrives through the cut layer, which the compiled training graphs of src/learning do not
+ * support, because they end in a loss.
  */
 import { initialParameters, type Model } from "../../learning/model.ts";
 

@@ -1,4 +1,7 @@
-/** The label holder's side of the cut: losses, errors for the cut, and the steps of its part behind it. */
+/**
+ * The label holder's side of the cut layer: the loss, the errors that it sends back, and the updates of its
+ * top model.
+ */
 import { exampleLoss, isCorrect } from "../../learning/loss.ts";
 import { backward, clipRows, forward, type Widths } from "./denseNetwork.ts";
 

@@ -1,6 +1,6 @@
 /**
- * An organization's own part of the model: secret, at rest sealed by the node, never sent. It moves
- * when errors come back, one private step at a time.
+ * An organization's own part of a split model. It is encrypted at rest and never sent, and takes one gradient
+ * step each time errors come back.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";

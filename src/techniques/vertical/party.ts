@@ -1,6 +1,6 @@
 /**
- * One organization's side of a vertical job: its columns of the common records, its own part of the
- * model, and its contribution to each round. What leaves is the vector returned, masked.
+ * One organization's side of split learning: its columns of the aligned records, its part of the model and
+ * its contribution to each round. Only the returned vector leaves the node, and it is masked.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
@@ -79,7 +79,7 @@ export class VerticalParty {
 		if (parameters > MAX_PART) {
 			throw new AlthingError(
 				"vertical.too_large",
-				`This organization's part would have ${parameters} parameters, more than ${MAX_PART}: ask for fewer hidden units.`,
+				`This organization's part would have ${parameters} parameters, but at most ${MAX_PART} are allowed. Use fewer hidden units.`,
 			);
 		}
 		if (privacy.mechanism === "none") {
@@ -195,7 +195,10 @@ export class VerticalParty {
 		const { spec, plan } = this.#options;
 		const [sums] = state.activations;
 		if (sums === undefined) {
-			throw new AlthingError("vertical.bad_state", "The state holds no sums to answer with errors.");
+			throw new AlthingError(
+				"vertical.bad_state",
+				"The job state has no activation sums to compute errors from.",
+			);
 		}
 		const rows = this.#rowsOf(state, { ...step, kind: "forward", part: "train" });
 		const top = this.#topOf(part);

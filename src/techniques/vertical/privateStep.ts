@@ -1,4 +1,7 @@
-/** One step of an own part: descent along a clipped gradient sum, with this organization's noise where there is privacy. */
+/**
+ * One gradient step on an organization's part of a split model, using a sum of clipped gradients. With
+ * differential privacy, the organization adds its own noise (DP-SGD).
+ */
 import { type EncodingPlan, planEncoding } from "../../privacy/fixedPoint.ts";
 import { sigmaFor } from "../../privacy/integerNoise.ts";
 import { addGaussianOnGrid } from "../../privacy/mechanisms/gaussian.ts";

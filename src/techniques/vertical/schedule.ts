@@ -1,6 +1,6 @@
 /**
- * What each round of a vertical job is for. Records are drawn in public: which of them a step uses
- * is known to all, so no amplification by sampling is claimed, and each trains once an epoch.
+ * The purpose of each round of split learning. Batches are public, so no amplification by sampling is
+ * claimed. Each record is used once per epoch.
  */
 
 import { forEachChunk } from "../../../crypto/masking/maskStream.ts";

@@ -99,14 +99,14 @@ export function unfit({ data }: Pick<VerticalJob, "data">, own: OwnRecords): Unf
 	if (description.key === undefined)
 		return {
 			code: "vertical.no_key",
-			reason: `data set ${data.set} is registered here without a key column`,
+			reason: `dataset ${data.set} is registered here without a key column`,
 		};
 	const reason = otherCount(data.set, trainingRows + heldOutRows, alignmentOf({ data }));
 	if (reason !== undefined) return { code: "vertical.record_count", reason };
 	if (holdsLabels && !hasClasses(description, data.classes))
 		return {
 			code: "vertical.other_classes",
-			reason: `data set ${data.set} does not have the job's classes here; who submits the job has the labels`,
+			reason: `dataset ${data.set} does not have the job's classes here, but the submitter must hold the labels`,
 		};
 	return undefined;
 }

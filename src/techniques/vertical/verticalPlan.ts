@@ -1,8 +1,7 @@
 /**
- * Everything that follows from a vertical job and its participants, the same for everybody: the
- * rounds, the summed vector, the noise, and what each epoch costs a record. The theorem is in
- * docs/vertical.md: in an epoch a record is seen at most once through the cut, trains each own part
- * at most once, and nothing else that is released depends on it.
+ * The plan of split learning, which is the same at all participants: the rounds, the aggregated vector, the
+ * noise and each epoch's privacy cost. In an epoch, a record passes through the cut layer at most once and
+ * trains each part at most once, and nothing else that is released depends on it. The proof is in README.md.
  */
 
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
@@ -68,7 +67,7 @@ export function planVertical(spec: VerticalJob, who: Participation): VerticalPla
 	if (who.participants > MAX_FEDERATION) {
 		throw new AlthingError(
 			"job.invalid",
-			`vertical learning is for at most ${MAX_FEDERATION} organizations, not ${who.participants}`,
+			`vertical learning supports at most ${MAX_FEDERATION} organizations, not ${who.participants}`,
 		);
 	}
 	const schedule = scheduleOf(spec);
@@ -137,7 +136,7 @@ function noisyEncoding(
 	}
 	throw new AlthingError(
 		"privacy.no_headroom",
-		`noise ${noiseMultiplier.toPrecision(3)} times a record's reach does not fit integers modulo 2^${MODULUS_BITS}: ask for fewer epochs or a larger epsilon`,
+		`noise of ${noiseMultiplier.toPrecision(3)} times the sensitivity does not fit integers modulo 2^${MODULUS_BITS}. Use fewer epochs or a larger epsilon.`,
 	);
 }
 

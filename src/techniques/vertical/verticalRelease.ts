@@ -1,4 +1,7 @@
-/** From a verified sum to the next common state of a vertical job: public arithmetic, alike everywhere. */
+/**
+ * Computes the next global state of split learning from a verified sum. Every participant gets the same
+ * result.
+ */
 
 import { decode, fromRing } from "../../privacy/fixedPoint.ts";
 import { LOSS_BOUND, metricsOf, type RoundMetrics } from "../training/evaluation/metrics.ts";

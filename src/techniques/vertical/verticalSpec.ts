@@ -1,6 +1,6 @@
 /**
- * The specification of vertical learning: every organization has its own columns of the same
- * records, the submitter has their labels, and none of them shows its columns to another.
+ * The job file of split learning. Each organization holds different columns of the same records, and the
+ * submitter also holds the labels.
  */
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
@@ -18,67 +18,80 @@ export const verticalJobSchema = z.strictObject({
 	technique: z.literal("vertical_learning"),
 	description: jobDescription,
 	data: z.strictObject({
-		set: jobName.describe("name under which every organization registered its own columns"),
+		set: jobName.describe("The name under which every organization registered its own columns."),
 		records: z
 			.int()
 			.min(10)
 			.max(1_000_000)
 			.describe(
-				"how many records an epoch takes. The organizations must have so many in common, by their key columns, or the job ends",
+				"The number of records in an epoch. The job ends if the intersection is smaller. If it is larger, the epochs rotate through it. An epoch's privacy cost does not depend on this number.",
 			),
 		maximumRecords,
 		classes: z
 			.array(z.string().min(1).max(200))
 			.min(2)
 			.max(256)
-			.describe("the classes of the label, which the submitter's data set has"),
+			.describe("The classes of the label in the submitter's dataset."),
 	}),
 	keys: alignedKeys,
 	model: z.discriminatedUnion("kind", [
 		z.strictObject({
 			kind: z
 				.literal("split_logistic_regression")
-				.describe("each organization weighs its own columns; the sum of it all decides the class"),
+				.describe(
+					"Each organization weights its own columns, and the sum of their scores determines the class.",
+				),
 		}),
 		z.strictObject({
 			kind: z
 				.literal("split_network")
 				.describe(
-					"each organization's own part ends in `cut` units; their sum goes into the label holder's part",
+					"A split neural network. Each organization's part ends in `cut` units, whose sum is the input of the label holder's part.",
 				),
-			bottom: hidden.default([]).describe("units of the hidden layers of each organization's own part"),
-			cut: z.int().min(1).max(256).default(8).describe("units that the own parts end in"),
-			top: hidden.default([16]).describe("units of the hidden layers of the label holder's part"),
+			bottom: hidden.default([]).describe("The hidden layer sizes of each organization's part."),
+			cut: z.int().min(1).max(256).default(8).describe("The number of units in the cut layer."),
+			top: hidden.default([16]).describe("The hidden layer sizes of the label holder's part."),
 		}),
 	]),
 	training: z.strictObject({
 		epochs: z.int().min(1).max(1000),
-		batch: z.int().min(2).max(4096).default(64).describe("records a step, drawn in public"),
-		learningRate: rate.default(0.5).describe("step size of each organization's own part"),
+		batch: z
+			.int()
+			.min(2)
+			.max(4096)
+			.default(64)
+			.describe("The number of records per step. Batches are public."),
+		learningRate: rate.default(0.5).describe("The step size of each organization's part."),
 		topLearningRate: rate
 			.optional()
-			.describe("step size of the label holder's part; learningRate by default"),
+			.describe("The step size of the label holder's part. Defaults to `learningRate`."),
 		// No default in the schema: stored specifications are parsed again, and must not gain the key.
 		metricIntervals: z
 			.literal(true)
 			.optional()
-			.describe("metrics have 95 % intervals; set for every new job, absent in jobs of older versions"),
+			.describe(
+				"Adds 95% intervals to the metrics. It is set on every new job, and absent from jobs of older versions.",
+			),
 	}),
 	privacy: z.discriminatedUnion("mechanism", [
 		z.strictObject({
 			mechanism: z
 				.literal("distributed_gaussian")
-				.describe("noise at the cut, in shares under the masks, and in every own part's steps"),
+				.describe(
+					"Adds distributed noise at the cut layer under secure aggregation, and local noise to every gradient step.",
+				),
 			epsilon: z.number().min(0.01).max(1000),
 			delta: z.number().positive().max(1e-2),
-			activationNorm: norm.default(2).describe("L2 bound of what one record sends through the cut"),
-			errorNorm: norm.default(1).describe("L2 bound of what comes back for one record"),
-			gradientNorm: norm.default(1).describe("L2 bound of one record's gradient in an own part"),
+			activationNorm: norm.default(2).describe("The L2 bound on one record's activations at the cut layer."),
+			errorNorm: norm.default(1).describe("The L2 bound on one record's error at the cut layer."),
+			gradientNorm: norm
+				.default(1)
+				.describe("The L2 bound on one record's gradient in an organization's part."),
 		}),
 		z.strictObject({
 			mechanism: z.literal("none"),
-			activationNorm: norm.default(16).describe("L2 bound of what one record sends through the cut"),
-			errorNorm: norm.default(16).describe("L2 bound of what comes back for one record"),
+			activationNorm: norm.default(16).describe("The L2 bound on one record's activations at the cut layer."),
+			errorNorm: norm.default(16).describe("The L2 bound on one record's error at the cut layer."),
 		}),
 	]),
 	aggregation: z.strictObject({ minimumSurvivors, phaseTimeoutMs }).prefault({}),

@@ -1,4 +1,4 @@
-/** What every organization knows alike after each certified round of a vertical job. */
+/** The global state of split learning after each certified round. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";

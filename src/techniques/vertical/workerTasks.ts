@@ -1,4 +1,6 @@
-/** What a worker thread does for a vertical job: this organization's side of it, and the public step after a sum. */
+/**
+ * The worker tasks of split learning: this organization's contribution, and the public step after each sum.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { prepare } from "../../data/schema.ts";
@@ -60,7 +62,7 @@ function openParty({ spec, plan, description, records, submitted: holdsLabels }:
 	if (holdsLabels && !hasClasses(description, spec.data.classes)) {
 		throw new AlthingError(
 			"vertical.other_classes",
-			"This organization submitted the job, so its data set must have the labels, with the job's classes in their order. Register the data under a description with these classes, and submit again.",
+			"This organization submitted the job, so its dataset must have the labels, with the job's classes in the same order. Register the data with a schema that lists these classes, and submit again.",
 		);
 	}
 	if (records?.kind !== "whole" || records.digest === undefined)

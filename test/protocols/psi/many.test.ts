@@ -278,7 +278,9 @@ it("says nothing of what went wrong with own records, and tries again what a wor
 	comparison.broken.set(2, ["evaluate", "data.changed"]);
 	comparison.finish(10_000);
 	expect(comparison.ended(2)?.reason).toBe("broken");
-	expect(comparison.ended(1)?.reason).toBe(`${comparison.parties[2]} reports: it cannot go on there`);
+	expect(comparison.ended(1)?.reason).toBe(
+		`${comparison.parties[2]} reports: a local error stopped the job at that node`,
+	);
 	const lost = new Comparison(3);
 	lost.broken.set(1, ["encode", "workers.crashed"]);
 	lost.simulation.run({ untilMs: 200, until: () => lost.ended(1) !== undefined });

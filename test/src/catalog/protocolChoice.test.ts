@@ -74,7 +74,9 @@ describe("a job file", () => {
 		expect(read(2).protocol).toBe("x25519");
 		expect(read(3).protocol).toBe("shares_of_zero");
 		const counted = psi({ protocol: "automatic", results: { kind: "count" } });
-		expect(() => anyReading(counted, undefined, 3)).toThrow(/as x25519: Records of 2 organizations at most/);
+		expect(() => anyReading(counted, undefined, 3)).toThrow(
+			/as x25519: Protocol x25519 compares at most 2 organizations/,
+		);
 	});
 });
 

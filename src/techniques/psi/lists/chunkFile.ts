@@ -1,6 +1,6 @@
 /**
- * Chunks of a list on the disk, written in any order as they come. Each has its hash beside it: what a crash has left of
- * one half written does not count.
+ * Stores the chunks of a list on disk, in any order. Each chunk has a hash, so a chunk that a crash left
+ * half-written is ignored.
  */
 import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";

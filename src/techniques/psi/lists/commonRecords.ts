@@ -1,4 +1,4 @@
-/** From the places of common keys to the records that have them, and to a file for people. */
+/** Finds the records behind the keys of the intersection, and writes them to a CSV file. */
 import { join } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashKey } from "../../../../crypto/psi/keyHash.ts";
@@ -159,6 +159,6 @@ function* wantedRecords(
 function changed(): AlthingError {
 	return new AlthingError(
 		"data.changed",
-		"The records have changed while they were compared. Remove the data set, add it again, and propose a new job.",
+		"The records changed during the comparison. Remove the dataset, add it again and propose a new job.",
 	);
 }

@@ -1,6 +1,6 @@
 /**
- * A site's keys as they are compared, on the disk: hashes in an order that nobody can guess, and which records have each.
- * Memory does not grow with them.
+ * An organization's key list on disk: the hashed keys in a secret random order, and the records that have
+ * each key. It is built by an external sort, in bounded memory.
  */
 import { type Cipheriv, createCipheriv, createDecipheriv, type Decipheriv } from "node:crypto";
 import { closeSync, fsyncSync, openSync, writeSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** What is done in passes over the keys of a data set, whatever its size. */
+/** The streaming passes over a dataset's keys. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { chunksUntil } from "../../../data/batches/streamedPass.ts";
 import type { RecordSource } from "../../../data/columns.ts";

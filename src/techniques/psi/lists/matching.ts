@@ -1,4 +1,4 @@
-/** Which of two lists of tags are alike, from files of millions: both are put in order, part by part, and gone through side by side. */
+/** Matches two lists of tags that are too large for memory, by a partitioned sort-merge join. */
 import { join } from "node:path";
 import { TAG_BYTES } from "../../../../crypto/psi/commonTags.ts";
 import { compared, Partitions, wordsOf } from "./partitions.ts";

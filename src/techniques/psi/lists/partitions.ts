@@ -1,6 +1,6 @@
 /**
- * Entries that are too many for memory, in order: dealt by their first bits to parts that fit, each of which is sorted by
- * itself. Parts are files, unless there is so little that it stays in memory.
+ * An external sort. Entries are partitioned by their leading bits, and each partition is sorted in memory.
+ * Partitions spill to files when their buffers fill.
  */
 import { appendFileSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -101,7 +101,7 @@ function sortedPlaces(entries: Uint32Array, words: number, sortedWords: number):
 	if (count > MAX_PART_ENTRIES)
 		throw new AlthingError(
 			"psi.same_keys",
-			"Millions of records have the same key, so that it does not tell them apart: register the data set with another key column.",
+			"Millions of records have the same key, so the key does not identify them. Register the dataset with another key column.",
 		);
 	// Numbers are sorted many times as fast as by a comparison: the first word and the place fill the 53 bits of one.
 	const numbers = new Float64Array(count);

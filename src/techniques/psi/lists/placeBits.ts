@@ -1,4 +1,4 @@
-/** Which places of a list are meant, a bit for each: what a comparison comes to. */
+/** A bit set over the indices of a list, which holds the result of a comparison. */
 export class PlaceBits {
 	/** The lowest bit of the first byte is the first place's. */
 	readonly bytes: Uint8Array;

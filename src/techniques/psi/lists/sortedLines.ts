@@ -1,4 +1,4 @@
-/** Lines of a text that are too many for memory, put in order by two numbers. */
+/** An external sort of text lines by two integer keys. */
 import {
 	appendFileSync,
 	closeSync,

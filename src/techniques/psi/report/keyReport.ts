@@ -1,4 +1,4 @@
-/** Makes the report on how keys were read, in one pass and in bounded memory. */
+/** Builds the report on how a job reads an organization's keys, in one pass and in bounded memory. */
 
 import type { Reading } from "../../../data/keys/fields.ts";
 import { type KeyForms, readKey, shownKey, splitKey } from "../../../data/keys/keyForms.ts";

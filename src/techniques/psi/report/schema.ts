@@ -1,12 +1,17 @@
-/** How a job reads an organization's own keys. A report is exact and stays with that organization's operators. */
+/**
+ * The schema of the key report, which shows how a job reads an organization's own keys. The report is exact,
+ * and only that organization's operators see it.
+ */
 import { z } from "zod";
 
 const count = z.int().min(0);
 const counts = {
 	readable: count,
-	missing: count.describe("empty, or a word such as NA"),
-	shortened: count.describe("numbers that lost digits, such as 1.10101E+17"),
-	unreadable: count.describe("not of the field's kind, or with another number of fields"),
+	missing: count.describe("Values that are empty or a placeholder such as NA."),
+	shortened: count.describe("Numbers that lost digits, such as 1.10101E+17."),
+	unreadable: count.describe(
+		"Values that do not fit the field's kind, or keys with the wrong number of fields.",
+	),
 };
 
 const shapeSchema = z.object({
@@ -14,29 +19,33 @@ const shapeSchema = z.object({
 	records: count,
 	written: z
 		.string()
-		.describe("the shape: 9 stands for a digit, A and a for letters; for an admin, an example"),
-	read: z.string().optional().describe("the same after normalization"),
+		.describe(
+			"The pattern as written, with 9 for a digit and A or a for letters. Admins see an example instead.",
+		),
+	read: z.string().optional().describe("The pattern or example after normalization."),
 });
 
 export const keyReportSchema = z.object({
 	records: count,
 	...counts,
-	merged: count.describe("differently written keys that are read as a key before them"),
+	merged: count.describe("The number of spellings that normalize to the same key as an earlier spelling."),
 	mergedAmong: count
 		.optional()
-		.describe("present if `merged` covers only this many normalized keys, the first"),
-	mergedExamples: z.array(z.array(z.string())).describe("pairs of such keys; empty except for an admin"),
+		.describe("Present if `merged` covers only the first this many normalized keys."),
+	mergedExamples: z.array(z.array(z.string())).describe("Pairs of merged spellings. Only admins see them."),
 	fields: z.array(
 		z.object({
 			name: z.string(),
 			...counts,
-			shapes: z.array(shapeSchema).describe("the most frequent ones"),
+			shapes: z.array(shapeSchema).describe("The most frequent patterns."),
 		}),
 	),
 	warnings: z
 		.array(z.object({ code: z.string(), message: z.string() }))
-		.describe("why the job may miss common records, and the remedy"),
-	isUsable: z.boolean().describe("false if no key is readable, or 90 % of a field's values are not"),
+		.describe("Reasons why the job may miss matches, with remedies."),
+	isUsable: z
+		.boolean()
+		.describe("False if no key is readable, or if 90% of a field's values are unreadable."),
 });
 export type KeyReport = z.infer<typeof keyReportSchema>;
 export type KeyShape = z.infer<typeof shapeSchema>;

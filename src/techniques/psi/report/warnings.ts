@@ -90,7 +90,7 @@ export class KeyWarnings {
 		return {
 			code: "psi.single_pass",
 			message:
-				"All fields of a key must agree, so one typing error or missing value loses a match. To link people between two organizations, use a PSI job file with keys.passes: auto (docs/psi.md).",
+				"All fields of a key must agree, so one typing error or missing value loses a match. To link people between two organizations, use a PSI job file with keys.passes: auto (docs/how-to/psi.md).",
 		};
 	}
 }

@@ -1,6 +1,6 @@
 /**
- * What an organization knows in one exchange of a set intersection by oblivious transfer. It gives and takes lists, chunk by
- * chunk and in their order (lists.ts); heavy work goes to whoever carries out {@link TransferWorkerTasks}.
+ * A party's state in one exchange of PSI by oblivious transfer. It produces and consumes the lists of
+ * lists.ts in order, chunk by chunk, and delegates heavy work to {@link TransferWorkerTasks}.
  */
 import { KeyOffer } from "../../../../crypto/mpc/circuits/transfer/baseTransfer.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** What two organizations that compare keys by oblivious transfer send each other: lists, in chunks of one size each. */
+/** The lists that the parties exchange in PSI by oblivious transfer, and their chunk sizes. */
 
 import { ELEMENT_BYTES } from "../../../../crypto/primitives/ristretto255.ts";
 import { CHOICES } from "../../../../crypto/psi/transfer/bins.ts";

@@ -1,4 +1,4 @@
-/** An exchange by oblivious transfer between two organizations on this thread, and what each does of it. */
+/** Runs both sides of PSI by oblivious transfer on one thread, and measures what each side costs. */
 
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { binCount, HASH_WORDS } from "../../../../crypto/psi/transfer/bins.ts";

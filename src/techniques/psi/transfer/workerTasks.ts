@@ -1,4 +1,4 @@
-/** What worker threads do for a set intersection by oblivious transfer. What is large lies in memory that all threads share. */
+/** The worker tasks of PSI by oblivious transfer. Large arrays are stored in shared memory. */
 
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { chooseKeys, KeyOffer, type KeyPair } from "../../../../crypto/mpc/circuits/transfer/baseTransfer.ts";
@@ -111,7 +111,7 @@ function transferred<Result>(transfer: () => Result): Result {
 		return transfer();
 	} catch (cause) {
 		if (!hasCode(cause, "circuits.wrong_transfer")) throw cause;
-		const what = "The other organization sent something that is no half of an exchange of keys.";
+		const what = "The other organization sent an invalid key exchange message.";
 		throw new AlthingError("psi.wrong_transfer", what, {}, { cause });
 	}
 }

@@ -1,4 +1,4 @@
-/** From a model's inputs, which is how a site holds its records, to the bin of each column. */
+/** Maps a record's model inputs to the bin of each column. */
 
 import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import type { Bounds } from "../../../data/features/featureColumns.ts";

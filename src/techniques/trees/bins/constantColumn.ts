@@ -1,6 +1,7 @@
 /**
- * Columns whose measurements are those of a single value. Noise leaves a few percent of such a column in bins that hold no
- * record. Their scores are pure noise too, and the product of the two would pass for an importance.
+ * Detects columns whose noisy measurements are consistent with a single value. Noise leaves a few percent of
+ * such a column in empty bins. Their scores are pure noise too, and the product of the two would look like
+ * feature importance.
  */
 import { sumOf } from "../rounds/step.ts";
 import type { Probe } from "./distribution.ts";

@@ -1,6 +1,7 @@
 /**
- * The first rounds of a job: how each column is distributed, and a regression's label. Each round counts the records
- * between a few probes, placed at the quantiles known so far. So it homes in on the values within wide bounds.
+ * The first rounds of a tree job, which estimate the distribution of each column and of a regression label.
+ * Each round counts the records between a few probes placed at the current quantile estimates, so the
+ * estimates converge even within wide bounds.
  */
 
 import { type Column, edgesWithin, type OrderedColumn, type Table } from "../job/table.ts";

@@ -1,4 +1,4 @@
-/** Columns, cells and scores in the words and units of the data description. */
+/** Labels for columns, cells and scores, in the names and units of the schema. */
 import { dateText, type Interval, numberText } from "../../../charts/scales.ts";
 import { columnsOf, dayOf, type FeatureColumn } from "../../../data/features/featureColumns.ts";
 import type { DescribedRecords } from "../../../learning/formats/describedRecords.ts";

@@ -1,4 +1,4 @@
-/** Where the cells of a column lie along one side of a plot. */
+/** Lays out a column's cells along one axis of a plot. */
 import {
 	dateTicks,
 	type Interval,
@@ -54,7 +54,7 @@ function listedAxis({ column, cells }: EffectAxis, captions: Captions, pixels: I
 	return {
 		spans: shown.map((cell, i) => ({ cell, fromPx: scale(i), toPx: scale(i + 1) })),
 		ticks: shown.map((cell, i) => ({ value: scale(i + 0.5), label: captions.cell(column, cells[cell]!) })),
-		...(isCut ? { note: `the ${shown.length} commonest of ${possible.length}` } : {}),
+		...(isCut ? { note: `the ${shown.length} most common of ${possible.length}` } : {}),
 	};
 }
 

@@ -1,6 +1,7 @@
 /**
- * What each column, and each pair, adds to a model's score. It follows from the released model alone, so it costs no
- * privacy. Of explainable boosting, baseline and effects add up to the score exactly; of trees they are averages.
+ * The contribution of each column and pair to a model's score. It is computed from the released model, so it
+ * costs no privacy. For explainable boosting, the baseline and the effects add up to the score exactly. For
+ * trees, effects are averages.
  */
 import { type Axis, type ColumnBins, cellOf, type Term, type TreeModel } from "../model/treeModel.ts";
 import { partialDependence } from "./partialDependence.ts";

@@ -1,4 +1,4 @@
-/** Means over a tree's leaves, each weighed by its records. */
+/** Averages over a tree's leaves, weighted by their record counts. */
 import type { Leaf } from "../model/treeModel.ts";
 
 /** Noise can bring a count to zero or below. */

@@ -1,4 +1,4 @@
-/** One effect as a picture: steps for a number or a date, bars for categories, a heat map for a pair. */
+/** Plots one effect: a step curve for a number or date, bars for categories, or a heat map for a pair. */
 import { bottomAxis, leftAxis, legend, SMALL_PRINT } from "../../../charts/axes.ts";
 import { divergingColor, SERIES, SHADE } from "../../../charts/colors.ts";
 import { type Interval, linearScale, numberTicks, type Tick } from "../../../charts/scales.ts";

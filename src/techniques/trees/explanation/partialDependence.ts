@@ -1,6 +1,6 @@
 /**
- * What trees say of one column when the others are averaged out (partial dependence, Friedman 2001): a split on the
- * column is followed, any other is weighed by the records of its two sides. No record is needed.
+ * Partial dependence of trees on one column (Friedman 2001). A split on that column is followed, and any
+ * other split is weighted by the record counts of its branches, so no records are needed.
  */
 import { isBranch, type Leaf, type Tree, type TreeModel } from "../model/treeModel.ts";
 import { gainOf, joined, weighed } from "./leafWeights.ts";

@@ -1,4 +1,4 @@
-/** A model's importances and curves as SVG files that say how they are read. */
+/** Renders a model's importances and curves as SVG files, with notes on how to read them. */
 import { bottomAxis, SMALL_PRINT } from "../../../charts/axes.ts";
 import { MUTED, SERIES } from "../../../charts/colors.ts";
 import { type Interval, linearScale, numberText, numberTicks } from "../../../charts/scales.ts";

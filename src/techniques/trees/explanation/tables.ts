@@ -1,4 +1,4 @@
-/** A model's effects in figures: the most important ones for its card, all of them as JSON. */
+/** Tabulates a model's effects: the most important ones for the model card, and all of them as JSON. */
 import { numberText } from "../../../charts/scales.ts";
 import { escapeMarkdown, markdownTable } from "../../../learning/formats/modelCard.ts";
 import { type Captions, percentText, signedText } from "./captions.ts";

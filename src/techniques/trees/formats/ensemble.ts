@@ -1,4 +1,6 @@
-/** A model as file formats have it: nothing but trees, in lists of nodes that test codes instead of bins. */
+/**
+ * A model as export formats need it: only trees, as lists of nodes that test feature codes instead of bins.
+ */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { joined, weighed } from "../explanation/leafWeights.ts";
 import {

@@ -1,6 +1,6 @@
 /**
- * A model for tables as an ONNX tree ensemble (ai.onnx.ml.TreeEnsembleRegressor), with the inputs and the output of
- * every exported model (learning/formats/onnxRecords.ts).
+ * Exports a tree model as an ONNX tree ensemble (ai.onnx.ml.TreeEnsembleRegressor), with the same inputs and
+ * output as every exported model (learning/formats/onnxRecords.ts).
  */
 import { columnsOf } from "../../../data/features/featureColumns.ts";
 import {

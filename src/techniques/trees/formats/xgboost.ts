@@ -1,6 +1,6 @@
 /**
- * A model for tables in XGBoost's JSON format, for `xgboost.Booster` and its scikit-learn classes. It takes codes
- * (data/features/featureEncoder.ts), or a data frame with categorical columns.
+ * Exports a tree model in XGBoost's JSON format, for `xgboost.Booster` and its scikit-learn classes. The
+ * model accepts feature codes (data/features/featureEncoder.ts) or a data frame with categorical columns.
  */
 import { columnsOf, type FeatureColumn } from "../../../data/features/featureColumns.ts";
 import { type DescribedRecords, recordMetadata } from "../../../learning/formats/describedRecords.ts";

@@ -1,6 +1,7 @@
 /**
- * One round of boosted trees. A tree needs a sum for each of its levels, so several grow at once, each a stage ahead of
- * the next, and every round finishes one. Its upper splits are then some rounds old; its leaves' values are current.
+ * One round of gradient-boosted trees. Each level of a tree needs one aggregation, so several trees grow in a
+ * pipeline and every round finishes one. A tree's upper splits are therefore a few rounds old, but its leaf
+ * values are current.
  */
 import type { Table } from "../job/table.ts";
 import { leavesOf, mapLeaves, type Tree } from "../model/treeModel.ts";

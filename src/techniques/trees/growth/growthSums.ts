@@ -1,4 +1,7 @@
-/** A site's part in a round of boosted trees: where each histogram lies in the vector, and what a record adds to it. */
+/**
+ * A participant's contribution to a round of boosted trees: the layout of the histograms in the vector, and
+ * what each record adds.
+ */
 import { cutAxis, wholeAxis } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import { type Axis, leafOf, mapLeaves, type Tree } from "../model/treeModel.ts";

@@ -1,4 +1,4 @@
-/** The values of a grown tree's leaves, from their sums. */
+/** Computes the leaf values of a finished tree from its sums. */
 import { isBranch, type Leaf, leavesOf, type Tree } from "../model/treeModel.ts";
 
 /** Over the records of a leaf; residual and curvature by output. */

@@ -1,4 +1,4 @@
-/** How large a job's trees may grow, and so how much a round measures. */
+/** The size limits of a job's trees, which determine the length of a round's vector. */
 import { largest } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import type { TreeJob } from "../job/treeJob.ts";

@@ -1,4 +1,4 @@
-/** What a job and its data description say of the table: columns, their public edges, the task. */
+/** The table that a job and its schema define: the columns, their public bin edges and the task. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Bounds, dayOf } from "../../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
@@ -38,17 +38,16 @@ const MAX_COLUMNS = 10_000;
 export function tableOf(spec: ResolvedTreeJob): Table {
 	const { model, privacy } = spec;
 	const { features, label } = spec.data.description;
-	if (label.kind === "none") throw mismatch("the data description has no label to learn");
-	if ("heldBy" in features)
-		throw mismatch("the node has to read the columns itself, and a trainer holds them");
+	if (label.kind === "none") throw mismatch("the schema has no label to learn");
+	if ("heldBy" in features) throw mismatch("the node must read the columns itself, but a trainer holds them");
 	if (("count" in features ? features.count : features.columns.length) > MAX_COLUMNS)
-		throw mismatch(`it takes at most ${MAX_COLUMNS} columns; describe fewer`);
+		throw mismatch(`it supports at most ${MAX_COLUMNS} columns; list fewer in the schema`);
 	const encoder = new FeatureEncoder(features);
 	const places = new Map(encoder.columns.map(({ name }, place) => [name, place]));
 	const placeOf = (name: string, key: string): number => {
 		const place = places.get(normalText(name));
 		if (place !== undefined) return place;
-		throw mismatch(`${key} names column "${name}", which the data description does not have`);
+		throw mismatch(`${key} names column "${name}", which the schema does not have`);
 	};
 	const edges = new Map(
 		Object.entries(model.bins.edges ?? {}).map(([name, given]) => [placeOf(name, "bins.edges"), given]),
@@ -78,7 +77,9 @@ function columnAt(
 	const inputs = encoder.layout[place]!;
 	const { name, kind } = encoder.columns[place]!;
 	if (given?.some((edge) => kind !== (typeof edge === "string" ? "date" : "number")))
-		throw mismatch(`bins.edges are numbers for a number and dates for a date; column "${name}" is a ${kind}`);
+		throw mismatch(
+			`bins.edges must be numbers for a numeric column and dates for a date column; column "${name}" is a ${kind}`,
+		);
 	if (inputs.kind === "oneHot") {
 		if (inputs.values <= MAX_VALUES) return { kind: "category", bins: inputs.values + 1 };
 		throw mismatch(`column "${name}" lists more than ${MAX_VALUES} values; leave out the rare ones`);

@@ -1,4 +1,4 @@
-/** The job file of a model for tables: its keys, their defaults, and which of them go together. */
+/** The job file of boosted trees and explainable boosting: its keys, defaults and allowed combinations. */
 
 import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -30,9 +30,14 @@ const bins = z
 			.enum(["quantiles", "bounds"])
 			.default("quantiles")
 			.describe(
-				"quantiles: bought in the first rounds; bounds: public, of equal width between a column's bounds",
+				"`quantiles` estimates bin edges in the first rounds, which costs privacy budget. `bounds` uses public bins of equal width between each column's bounds.",
 			),
-		count: z.int().min(2).max(MAX_BINS).default(32).describe("most bins of a number or a date"),
+		count: z
+			.int()
+			.min(2)
+			.max(MAX_BINS)
+			.default(32)
+			.describe("The maximum number of bins for a number or date."),
 		edges: z
 			.record(
 				z.string(),
@@ -42,7 +47,7 @@ const bins = z
 					.max(MAX_BINS - 1),
 			)
 			.optional()
-			.describe("public edges for some columns, by name: `{ age: [18, 40, 65] }`"),
+			.describe("Public bin edges for some columns, by name: `{ age: [18, 40, 65] }`."),
 	})
 	.prefault({});
 
@@ -50,25 +55,29 @@ const modelSchema = z.discriminatedUnion("kind", [
 	z.strictObject({
 		kind: z
 			.literal("explainable_boosting")
-			.describe("one curve for each column, and one table for each pair"),
+			.describe(
+				"An explainable boosting machine: one curve for each column and one table for each pair of columns.",
+			),
 		pairs: z
 			.union([
 				z.int().min(0).max(MAX_PAIRS),
 				z.array(z.tuple([normalizedText, normalizedText])).max(MAX_PAIRS),
 			])
 			.default(10)
-			.describe("most pairs of columns to find, or the pairs by name: `[[age, weight]]`"),
+			.describe("The maximum number of column pairs to search for, or the pairs by name: `[[age, weight]]`."),
 		bins,
 	}),
 	z.strictObject({
-		kind: z.literal("boosted_trees").describe("one tree a round, grown from histograms"),
+		kind: z
+			.literal("boosted_trees")
+			.describe("Gradient-boosted trees, grown from histograms. Each round adds one tree."),
 		depth: z
 			.int()
 			.min(1)
 			.max(12)
 			.optional()
 			.describe(
-				"most splits from root to leaf: 10 with leaves; without either key 4 with noise, else 6, or for more than two classes 10 with 80 leaves",
+				"The maximum depth of a tree. Defaults to 10 if `leaves` is set. If neither is set, it is 4 with noise. Without noise it is 6, or 10 with 80 leaves for more than two classes.",
 			),
 		leaves: z
 			.int()
@@ -76,20 +85,22 @@ const modelSchema = z.discriminatedUnion("kind", [
 			.max(1024)
 			.optional()
 			.describe(
-				"grows trees by leaf, the best splits first, up to so many leaves; without it, level by level",
+				"Grows trees leaf-wise, best split first, up to this many leaves. By default, trees grow level by level.",
 			),
 		columnsPerSplit: z
 			.int()
 			.min(1)
 			.max(4096)
 			.optional()
-			.describe("columns drawn for each split: 8 with noise, else twice the square root of their number"),
+			.describe(
+				"The number of columns sampled for each split. Defaults to 8 with noise, and otherwise to twice the square root of the number of columns.",
+			),
 		minimumLeafRecords: z
 			.int()
 			.min(1)
 			.max(1e9)
 			.default(5)
-			.describe("leaves with fewer records are merged, as are those that noise would drown"),
+			.describe("Leaves with fewer records are merged, as are leaves that noise would dominate."),
 		bins,
 	}),
 ]);
@@ -99,7 +110,7 @@ const samplingRate = z
 	.min(1e-6)
 	.max(1)
 	.default(1)
-	.describe("probability with which each record joins a round");
+	.describe("The probability that a record is sampled for a round.");
 const noised = {
 	epsilon: z.number().min(0.01).max(100),
 	delta: z.number().positive().max(1e-2),
@@ -108,21 +119,25 @@ const noised = {
 		.min(0.05)
 		.max(10)
 		.default(0.5)
-		.describe("L2 bound of one record's residual; a completely wrong class has 1"),
+		.describe("The L2 bound on one record's residual. A completely wrong class has a residual of 1."),
 	samplingRate,
 };
 
 const privacySchema = z.discriminatedUnion("mechanism", [
 	z.strictObject({
-		mechanism: z.literal("distributed_gaussian").describe("noise added in shares under the masks"),
+		mechanism: z
+			.literal("distributed_gaussian")
+			.describe(
+				"Distributed differential privacy: each participant adds a share of the noise under secure aggregation.",
+			),
 		unit: z
 			.enum(["record", "client"])
 			.default("record")
-			.describe("whom epsilon protects: each record, or each organization"),
+			.describe("The privacy unit: one record or one organization."),
 		...noised,
 	}),
 	z.strictObject({
-		mechanism: z.literal("site_gaussian").describe("every site adds all the noise itself"),
+		mechanism: z.literal("site_gaussian").describe("Each participant adds the full noise itself."),
 		unit: z.literal("record").default("record"),
 		...noised,
 	}),
@@ -139,26 +154,40 @@ export const treeJobSchema = z.strictObject({
 			.min(100)
 			.max(1e9)
 			.default(100_000)
-			.describe("public: no organization has more training records; sizes the integers of the sums"),
+			.describe(
+				"A public upper bound on each organization's training records. It determines the integer scale of the sums.",
+			),
 	}),
 	model: modelSchema,
 	training: z
 		.strictObject({
-			rounds: z.int().min(2).max(2000).default(100).describe("all rounds, those for bins and pairs included"),
-			learningRate: z.number().positive().max(10).default(0.3).describe("scales each step of boosting"),
+			rounds: z
+				.int()
+				.min(2)
+				.max(2000)
+				.default(100)
+				.describe("The total number of rounds, including those that find bins and pairs."),
+			learningRate: z
+				.number()
+				.positive()
+				.max(10)
+				.default(0.3)
+				.describe("The factor that scales each boosting step."),
 			evaluateEveryRounds: z
 				.int()
 				.min(1)
 				.max(2000)
 				.default(10)
-				.describe("rounds between the points of the learning curve; the final model is evaluated separately"),
+				.describe(
+					"The number of rounds between points of the learning curve. The final model is evaluated separately.",
+				),
 			finalEvaluationShare,
 		})
 		.prefault({}),
 	privacy: privacySchema,
 	selection: selectionSchema
 		.optional()
-		.describe("who is asked to contribute to a round; without it everybody"),
+		.describe("Selects the participants that contribute to each round. By default, all contribute."),
 	aggregation: z
 		.strictObject({ minimumSurvivors, cohortSize, phaseTimeoutMs, contributionTimeoutMs })
 		.prefault({}),

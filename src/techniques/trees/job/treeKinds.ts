@@ -1,4 +1,7 @@
-/** Which jobs train trees. Apart from their schema, which a command that only shows a job need not load. */
+/**
+ * Recognizes tree jobs. This is separate from their schema, so that commands that only show a job need not
+ * load it.
+ */
 import { TREE_KINDS } from "../../../learning/treeKinds.ts";
 import type { TreeJob } from "./treeJob.ts";
 

@@ -1,10 +1,11 @@
 /**
- * Integers, noise and charges of a job for tables: a pure function of the job and its participants.
+ * The integer encoding, noise and charges of a tree job, as a pure function of the job and its participants.
  *
- * A round's vector has two parts: the step's, about training records, and three figures about held-out ones. One record
- * moves its part by at most 1 in L2 norm, in at most `touched` coordinates. A site multiplies by `scale` and rounds,
- * which moves each of these by less than 1 more: the sensitivity is scale + sqrt(touched). Clamping to the ring's room
- * does not increase it. So every round is the same Gaussian mechanism, whatever it measures.
+ * A round's vector has two parts: the step's statistics of the training set, and three metrics of the test
+ * set. One record moves its part by at most 1 in L2 norm, in at most `touched` coordinates. A participant
+ * multiplies by `scale` and rounds, which moves each of those coordinates by less than 1 more, so the
+ * sensitivity is scale + sqrt(touched). Clamping to the ring's range does not increase it. Every round is
+ * therefore the same Gaussian mechanism, whatever it measures.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -137,7 +138,7 @@ function planPart(
 	}
 	throw new AlthingError(
 		"privacy.no_headroom",
-		`The sums of ${participants} sites with up to ${spec.data.maximumRecordsPerSite} records each, and their noise, do not fit ${MODULUS_BITS} bits. Lower data.maximumRecordsPerSite, or raise privacy.epsilon.`,
+		`The noisy sums of ${participants} participants with up to ${spec.data.maximumRecordsPerSite} records each do not fit ${MODULUS_BITS} bits. Lower data.maximumRecordsPerSite, or raise privacy.epsilon.`,
 		{ participants },
 	);
 }
@@ -150,7 +151,7 @@ function requireRoomInDelta(spec: ResolvedTreeJob, plan: TreePlan, who: Particip
 	if (slack <= DELTA_RESERVE * privacy.delta) return;
 	throw new AlthingError(
 		"job.invalid",
-		`At epsilon ${privacy.epsilon} a delta of ${privacy.delta} cannot be kept: the distance of sampled noise to its exact law comes to ${slack.toPrecision(2)}, and may take a hundredth of delta. Lower privacy.epsilon or raise privacy.delta.`,
+		`At epsilon ${privacy.epsilon}, a delta of ${privacy.delta} cannot be guaranteed. The noise sampler's error alone is ${slack.toPrecision(2)}, and may use only a hundredth of delta. Lower privacy.epsilon or raise privacy.delta.`,
 		{ slack },
 	);
 }

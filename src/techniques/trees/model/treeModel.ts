@@ -1,8 +1,9 @@
 /**
- * A model for tables: an intercept, plus terms (explainable boosting) or trees (boosted trees), over binned columns.
+ * A tree model over binned columns: an intercept plus terms (explainable boosting) or trees (boosted trees).
  *
- * It takes a record's codes as float32 (src/data/features/featureEncoder.ts): numbers in the file's unit, days for
- * dates, 0 or 1 for no or yes, the place in the public list for a category, NaN for a missing value.
+ * Its input is a record's float32 codes (src/data/features/featureEncoder.ts): numbers in the file's unit,
+ * days for dates, 0 or 1 for booleans, the index in the public list for categories, and NaN for missing
+ * values.
  */
 import type { Task } from "../../../learning/model.ts";
 

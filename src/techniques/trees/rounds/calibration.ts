@@ -1,7 +1,7 @@
 /**
- * The last rounds of a private job for two classes. Clipping takes most from the records that the model gets wrong, so
- * a rare outcome would be predicted too rarely. These rounds fit an offset and a factor for the log-odds (Platt 1999),
- * by Newton's steps on residuals that are not clipped.
+ * Platt scaling (Platt 1999) in the last rounds of a differentially private binary classifier. Clipping
+ * affects misclassified records most, so a rare outcome would be underpredicted. These rounds fit an offset
+ * and a factor for the log-odds, by Newton steps on unclipped residuals.
  */
 import type { Table } from "../job/table.ts";
 import { NEWTON_FACTOR } from "./examples.ts";

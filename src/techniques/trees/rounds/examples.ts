@@ -1,4 +1,7 @@
-/** A site's records under the current model: their residuals for a step, and their losses for an evaluation. */
+/**
+ * Scores a participant's records with the current model, giving residuals for a step and losses for an
+ * evaluation.
+ */
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import { exampleLoss, exampleScore } from "../../../learning/loss.ts";

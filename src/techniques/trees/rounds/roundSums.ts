@@ -1,4 +1,6 @@
-/** A site's exact sums for one round, collected from its records at once or block by block. They never leave the site. */
+/**
+ * A participant's exact sums for one round, collected in memory or block by block. They never leave the node.
+ */
 
 import { sampleRecords } from "../../../data/batches/poissonSampling.ts";
 import { reportsLosses } from "../../../jobs/keys/selectionChoice.ts";

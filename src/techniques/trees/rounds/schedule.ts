@@ -1,4 +1,7 @@
-/** Which step comes next: first the bins, then trees, or cycles with a search for pairs among them, last calibration. */
+/**
+ * Chooses the next step: first binning, then trees or boosting cycles with a search for pairs, and finally
+ * calibration.
+ */
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { surveySize, surveyStep, unsurveyed } from "../bins/survey.ts";
 import { growthStep } from "../growth/growth.ts";

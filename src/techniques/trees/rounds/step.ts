@@ -1,6 +1,7 @@
 /**
- * What one round measures, and what it makes of the sum. A step follows from the common state alone, so every
- * participant derives the same one. It uses only arithmetic that every processor rounds alike: no exp, no log.
+ * A step defines what one round measures and how the sum updates the state. It depends only on the global
+ * state, so every participant derives the same step. It avoids exp and log, which processors round
+ * differently.
  */
 import { uniformIntegers } from "../../training/selection/publicDraw.ts";
 import type { TreeState } from "./treeState.ts";

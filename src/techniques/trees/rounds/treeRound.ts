@@ -1,4 +1,4 @@
-/** Both ends of a round: a site's noised integers, and the next state that their sum gives. */
+/** Both ends of a round: a participant's noisy integers, and the next state computed from their sum. */
 
 import type { AppliedSum, LocalContribution, OpenedSum } from "../../../jobs/sumRounds.ts";
 import { fromRing, toRing } from "../../../privacy/fixedPoint.ts";

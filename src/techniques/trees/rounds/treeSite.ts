@@ -1,4 +1,4 @@
-/** A site whose records are in memory. */
+/** A participant whose records are in memory. */
 import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import type { Table } from "../job/table.ts";
 import { Examples } from "./examples.ts";

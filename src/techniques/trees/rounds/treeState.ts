@@ -1,4 +1,7 @@
-/** What all participants know between two rounds, bit for bit alike, and the model in it. */
+/**
+ * The global state of a tree job between rounds, which is bit-identical at all participants and contains the
+ * model.
+ */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";

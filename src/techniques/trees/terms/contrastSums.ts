@@ -1,4 +1,7 @@
-/** A site's part in a round of explainable boosting: histograms of residuals by term and cell, summed along contrasts. */
+/**
+ * A participant's contribution to a round of explainable boosting: histograms of residuals by term and cell,
+ * summed along contrasts.
+ */
 import type { Table } from "../job/table.ts";
 import { cellOf } from "../model/treeModel.ts";
 import { onGrid, type Step, startsOf, sumOfSquares } from "../rounds/step.ts";

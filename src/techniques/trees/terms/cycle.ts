@@ -1,6 +1,7 @@
 /**
- * One cycle of explainable boosting: every term is split at random, and moves by the residuals on either side (Nori et
- * al. 2021). There the terms take turns; here all move at once, with momentum, so that a cycle is one round.
+ * One cycle of explainable boosting: every term is split at random and updated by the residuals on either
+ * side (Nori et al. 2021). The paper updates the terms in turn. Here they are updated together, with
+ * momentum, so that a cycle takes one round.
  */
 import type { Table } from "../job/table.ts";
 import { drawsOf, type Step, type StepSize, sumOf, sumOfSquares } from "../rounds/step.ts";

@@ -1,6 +1,6 @@
 /**
- * Rounds that look for pairs of columns which explain what the single columns have left, on coarse tables of the
- * residuals (FAST: Lou et al. 2013). The model stands still meanwhile, so their sums add up.
+ * The rounds that search for pairwise interactions, using coarse tables of the residuals (FAST; Lou et al.
+ * 2013). The model is frozen during these rounds, so their sums accumulate.
  */
 import { coarseAxis, largest } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";

@@ -1,6 +1,6 @@
 /**
- * Gradient boosting (Friedman 2001) on one organization's columns. Records reach the trees through `TreeNoise` alone:
- * every tree is grown to its full depth whatever they are, and pruned by noised counts.
+ * Gradient boosting (Friedman 2001) on one organization's columns. Records affect the trees only through
+ * `TreeNoise`: every tree is grown to its full depth regardless of the data, and is pruned by noisy counts.
  */
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { gradientsOf, leafFrom, recordsIn, sumsPerLeaf, type Targets } from "./gradients.ts";

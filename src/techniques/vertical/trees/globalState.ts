@@ -1,4 +1,6 @@
-/** What all organizations know alike after each round: the publications so far, byte for byte, and the model in them. */
+/**
+ * The global state of vertical trees: the publications so far, byte for byte, and the model that they form.
+ */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -50,7 +52,7 @@ export function nextState(
 	if (round === roundsOf(spec) - 1 && publications.length < 2)
 		throw new AlthingError(
 			"vertical.too_few_parts",
-			"The label holder, or all the others, missed too many rounds for a joint model. Submit the job anew with more training.spareRounds, or with aggregation.minimumSurvivors set to all organizations.",
+			"The label holder, or all the others, missed too many rounds for a joint model. Submit the job again with more training.spareRounds, or with aggregation.minimumSurvivors set to all organizations.",
 		);
 	return encodeCanonical(publications);
 }

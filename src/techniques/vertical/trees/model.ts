@@ -1,6 +1,6 @@
 /**
- * The model that a job answers with, as plain JSON: an intercept, plus each organization's trees over its own columns.
- * Splits name values and no bins, so that the answer is all it takes to predict.
+ * The result of vertical trees as plain JSON: an intercept, plus each organization's trees over its own
+ * columns. Splits refer to values rather than bins, so prediction needs nothing else.
  */
 import type { Dataset, Floats } from "../../../data/dataset.ts";
 import { columnsOf } from "../../../data/features/featureColumns.ts";

@@ -1,4 +1,7 @@
-/** How much noise vertical trees have, and what they cost each organization's rows. The theorem: docs/vertical-trees.md. */
+/**
+ * The noise of vertical trees, and its privacy cost for each organization's rows. The proof is in
+ * ../README.md.
+ */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ContributionFacts, RoundCharge } from "../../../jobs/charges.ts";
 import type { Participation } from "../../../jobs/participation.ts";
@@ -39,7 +42,7 @@ export function planVerticalTrees(
 	if (participants > MAX_ORGANIZATIONS)
 		throw new AlthingError(
 			"job.invalid",
-			`vertical trees are for at most ${MAX_ORGANIZATIONS} organizations, not ${participants}`,
+			`vertical trees support at most ${MAX_ORGANIZATIONS} organizations, not ${participants}`,
 		);
 	const classes = spec.data.classes.length;
 	const { epsilon, delta, labelEpsilon } = spec.privacy;

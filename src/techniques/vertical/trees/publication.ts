@@ -1,4 +1,7 @@
-/** What an organization shows to all, once: its trees, and at the label holder the randomized labels. */
+/**
+ * An organization's single publication to all participants: its trees and, from the label holder, the
+ * randomized labels.
+ */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -100,7 +103,7 @@ function treeSchema(depth: number, columns: number, outputs: number): z.ZodType<
 export function badPublication(what: string, cause?: unknown): AlthingError {
 	return new AlthingError(
 		"vertical.bad_publication",
-		`An organization showed ${what}. Check that all run the same, unchanged version, and submit the job anew.`,
+		`An organization published ${what}. Check that all nodes run the same unmodified version, and submit the job again.`,
 		{},
 		{ cause },
 	);

@@ -1,4 +1,7 @@
-/** Randomized response (Warner 1965) on the labels: the only values of single records that leave an organization. */
+/**
+ * Randomized response (Warner 1965) on the labels, which are the only per-record values that leave an
+ * organization.
+ */
 import { runMechanism } from "../../../privacy/mechanisms/recording.ts";
 import type { RandomWords } from "../../../privacy/samplers/randomWords.ts";
 

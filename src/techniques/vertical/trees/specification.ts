@@ -1,4 +1,4 @@
-/** The job file of boosted trees over columns at different organizations. */
+/** The job file of vertical boosted trees. */
 import { z } from "zod";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -11,29 +11,38 @@ const { data } = verticalJobSchema.shape;
 
 export const verticalTreesSchema = verticalJobSchema.extend({
 	data: data.extend({
-		records: data.shape.records.describe("how many common records are trained on; with fewer the job ends"),
-		classes: data.shape.classes.max(16).describe("the 2 to 16 classes of the submitter's label"),
+		records: data.shape.records.describe(
+			"The number of records of the intersection to train on. The job ends if there are fewer.",
+		),
+		classes: data.shape.classes.max(16).describe("The 2 to 16 classes of the submitter's label."),
 	}),
 	model: z.strictObject({
 		kind: z.literal("boosted_trees"),
-		trees: z.int().min(1).max(100).default(25).describe("trees of each organization"),
-		depth: z.int().min(1).max(4).default(2).describe("most splits between root and leaf"),
+		trees: z.int().min(1).max(100).default(25).describe("The number of trees that each organization trains."),
+		depth: z.int().min(1).max(4).default(2).describe("The maximum depth of a tree."),
 		minimumLeafRecords: z
 			.int()
 			.min(1)
 			.max(1_000_000)
 			.default(20)
-			.describe("a leaf whose noised count is lower is merged"),
+			.describe("A leaf with a lower noisy count is merged."),
 	}),
 	training: z
 		.strictObject({
-			learningRate: z.number().positive().max(1).default(0.5).describe("factor on each leaf's Newton step"),
+			learningRate: z
+				.number()
+				.positive()
+				.max(1)
+				.default(0.5)
+				.describe("The factor that scales each leaf's Newton step."),
 			spareRounds: z
 				.int()
 				.min(0)
 				.max(100)
 				.default(2)
-				.describe("rounds beyond the six that are needed, in which an organization that was away catches up"),
+				.describe(
+					"Rounds in addition to the six required ones. Every two give an absent organization another chance. The job fails without the label holder's trees and at least one other organization's.",
+				),
 		})
 		.prefault({}),
 	privacy: z.strictObject({
@@ -42,8 +51,12 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 				"site_gaussian",
 				"vertical trees need site_gaussian: without noise every organization would see the labels",
 			)
-			.describe("each organization adds all the noise for its own rows"),
-		epsilon: z.number().min(0.1).max(24).describe("of a row at any one organization, over the whole job"),
+			.describe("Each organization adds the full noise for its own rows. There is no mode without noise."),
+		epsilon: z
+			.number()
+			.min(0.1)
+			.max(24)
+			.describe("The privacy loss of a row at any one organization, over the whole job."),
 		delta: z.number().min(1e-10).max(1e-2),
 		labelEpsilon: z
 			.number()
@@ -51,7 +64,7 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 			.max(5)
 			.optional()
 			.describe(
-				"the part of epsilon spent on randomized labels; by default 70%, and at most 2 + ln(classes - 1)",
+				"The part of epsilon spent on randomized labels. Defaults to 70% of epsilon, capped at 2 + ln(classes - 1).",
 			),
 	}),
 	aggregation: z.strictObject({ minimumSurvivors, phaseTimeoutMs, contributionTimeoutMs }).prefault({}),

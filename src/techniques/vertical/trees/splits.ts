@@ -1,6 +1,7 @@
 /**
- * The splits that a tree may choose from, and their gains. They follow from the public description alone: the
- * exponential mechanism pays only the logarithm of their number, so a fine grid is cheaper than private quantiles.
+ * The candidate splits of a tree, and their gains. Candidates depend only on the public schema. The
+ * exponential mechanism's error grows with the logarithm of their number, so a fine grid is cheaper than
+ * private quantiles.
  */
 import {
 	type Bounds,

@@ -1,4 +1,4 @@
-/** Which data sets an organization can bring to vertical trees. */
+/** Checks whether an organization's dataset is suitable for vertical trees. */
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import type { OwnRecords, Unfit } from "../../../jobs/ownRecords.ts";
 import { unfit } from "../technique.ts";
@@ -12,6 +12,6 @@ export function unfitForTrees(spec: VerticalTreesJob, own: OwnRecords): Unfit | 
 	if (columns >= 1 && columns <= MAX_COLUMNS && sizeBytes <= MAX_DESCRIPTION_BYTES) return unfit(spec, own);
 	return {
 		code: "vertical.description_size",
-		reason: `vertical trees take 1 to ${MAX_COLUMNS} columns, described in at most ${MAX_DESCRIPTION_BYTES} bytes; data set ${spec.data.set} has ${columns} in ${sizeBytes} bytes here`,
+		reason: `vertical trees require 1 to ${MAX_COLUMNS} columns and a schema of at most ${MAX_DESCRIPTION_BYTES} bytes; dataset ${spec.data.set} has ${columns} in ${sizeBytes} bytes here`,
 	};
 }

@@ -1,7 +1,7 @@
 /**
- * One organization's side of vertical trees. Noise is drawn and charged in one round, and what comes of it is shown in
- * a later one, from the sealed site state. A crash or a lost round thus repeats the same bytes and never shows a
- * second draw.
+ * One organization's side of vertical trees. Noise is drawn and charged in one round, and the result is
+ * published in a later round from the encrypted local state. After a crash or a lost round the node therefore
+ * repeats the same bytes, and never reveals a second draw.
  */
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";

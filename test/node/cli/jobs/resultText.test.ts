@@ -52,7 +52,7 @@ it("a PSI job says whose records are compared and who learns it, then how many a
 	expect(settings(enough)).toMatch(/own records held by 3 or more to: +all participants$/);
 	const text = (answer: object) => result(presentPsi(job, outcome(answer)));
 	expect(text({ matches: 3, records: 4, unreadable: 1, file: "/data/results/x.csv" })).toBe(
-		"4 records here are in common, by 3 keys. The keys of 1 records could not be read.\nThe list is on the node's machine: /data/results/x.csv",
+		"4 records here are in the intersection, matched by 3 keys. The keys of 1 records could not be read.\nThe list is stored on the node's machine: /data/results/x.csv",
 	);
 	expect(text({ matches: 12, unreadable: 0, standardError: 4.25 })).toBe(
 		"12 keys in common (standard error 4.25).",

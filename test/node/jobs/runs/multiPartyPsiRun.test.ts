@@ -78,9 +78,11 @@ it("tells each which of its own records two of three have, whoever the other one
 
 it("refuses a number of common records among many, and three organizations by a protocol for two", () => {
 	expect(() => parseAnyJob(`${file}results: { kind: count }\n`, "job.yaml")).toThrow(
-		"a number alone takes x25519",
+		"a count or sum requires x25519",
 	);
-	expect(() => parseAnyJob(`${file}results: { atLeast: 4 }\n`, "job.yaml")).toThrow("so many of the");
+	expect(() => parseAnyJob(`${file}results: { atLeast: 4 }\n`, "job.yaml")).toThrow(
+		"at most the number of organizations",
+	);
 	expect(() => parseAnyJob(file.replace("shares_of_zero", "x25519"), "job.yaml")).toThrow(
 		"of two organizations",
 	);

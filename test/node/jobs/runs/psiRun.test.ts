@@ -200,6 +200,6 @@ it("refuses a job that does not name two of three, and one that tells a third th
 	);
 	for (const protocol of ["oblivious_transfer", "ristretto255"]) {
 		const count = `${between}results: { kind: count }\nprotocol: ${protocol}\n`;
-		expect(() => parseAnyJob(count, "job.yaml")).toThrow("a number alone takes x25519");
+		expect(() => parseAnyJob(count, "job.yaml")).toThrow("a count or sum requires x25519");
 	}
 });

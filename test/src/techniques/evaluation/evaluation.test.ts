@@ -119,7 +119,9 @@ describe("at one site", () => {
 			distance: { outputDistance: { value: expect.closeTo(0, 6) } },
 		});
 		await expect(exactFigures({ ...records, heldOutRows: 5 }, { models, by })).rejects.toThrow("has changed");
-		await expect(exactFigures({ ...records, heldOutRows: 0 }, { models, by })).rejects.toThrow("no held-out");
+		await expect(exactFigures({ ...records, heldOutRows: 0 }, { models, by })).rejects.toThrow(
+			"no test records",
+		);
 	});
 
 	it("tells a regression's errors in the label's unit", async () => {
@@ -224,7 +226,7 @@ describe("across sites", () => {
 		expect(refusal({})).toBeUndefined();
 		expect(refusal({ by: { ...by, column: "age" } })).toBe("query.unknown_column");
 		expect(refusal({ maximumRecordsPerSite: 99 })).toBe("policy.many_records");
-		expect(() => planned(2, { sites: [sites[0], sites[0]] })).toThrow("sites must differ");
+		expect(() => planned(2, { sites: [sites[0], sites[0]] })).toThrow("each member only once");
 		expect(() => planned(2, { by: { ...by, edges: [...Array(66).keys()] } })).toThrow("at most 64");
 		expect(checkedGroups("y", own)).toEqual({ column: "y", categories: ["a", "b"] });
 		expect(() => checkedGroups("dose", own)).toThrow("--by dose:edge");

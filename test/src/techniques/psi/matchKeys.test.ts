@@ -68,7 +68,7 @@ describe("passes", () => {
 		["cannot use kind similar", { fields: kinds("similar", "date") }],
 		["at most 12 fields", { fields: Array(13).fill({ kind: "text" }) }],
 		["64", { passes: Array(65).fill(["date"]) }],
-		["once for each pass", {}, { results: { kind: "count" } }],
+		["once per pass", {}, { results: { kind: "count" } }],
 		["one key for each record", {}, { protocol: "shares_of_zero" }],
 		[
 			"fewer steps or passes",

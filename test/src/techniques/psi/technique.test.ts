@@ -18,7 +18,7 @@ it("takes so many organizations for enough as can be told apart among those that
 	for (const participants of [3, 13, 60]) expect(() => requireSafe?.(participants)).not.toThrow();
 	for (const participants of [2, 80])
 		expect(() => requireSafe?.(participants)).toThrow("results.atLeast must be");
-	expect(() => enough(2, { protocol: "x25519" })).toThrow("is for records of more than two");
+	expect(() => enough(2, { protocol: "x25519" })).toThrow("requires protocol multi_party");
 	expect(setIntersection.plan(enough(3), { participants: 5, corruption: 1 } as never)).toBeNull();
 });
 
@@ -49,8 +49,8 @@ it("compares keys with organizations that may cheat by protocols that withstand 
 		expect.objectContaining({ code: "job.too_many_corrupt", message: expect.stringContaining(advice) });
 	for (const protocol of ["x25519", "oblivious_transfer"]) {
 		expect(plan({ protocol }, 0)()).toBeNull();
-		expect(plan({ protocol }, 1)).toThrow(refused("Say protocol: ristretto255"));
+		expect(plan({ protocol }, 1)).toThrow(refused("Use protocol ristretto255"));
 	}
 	expect(plan({ protocol: "ristretto255" }, 1)()).toBeNull();
-	expect(plan({ results: { kind: "count" } }, 1)).toThrow(refused("a number alone has no proof"));
+	expect(plan({ results: { kind: "count" } }, 1)).toThrow(refused("Counts and sums have no proofs"));
 });

@@ -67,7 +67,7 @@ describe("pictures and card", () => {
 			const model = drawnModel(kind, task);
 			const captions = new Captions(model, describedFor(task));
 			const pictures = picturesOf(explain(model).effects, captions);
-			for (const words of ["age (years)", "cardiology", "missing", "1980", "yes", "the 10 commonest of 71"])
+			for (const words of ["age (years)", "cardiology", "missing", "1980", "yes", "the 10 most common of 71"])
 				expect(pictures.get("curves.svg")).toContain(`>${words}<`);
 			const card = cardSection(explain(model), captions, true).join("\n");
 			for (const name of pictures.keys()) expect(card).toContain(`](${name})`);

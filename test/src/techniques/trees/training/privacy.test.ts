@@ -147,6 +147,6 @@ describe("a private job for tables", () => {
 	it("is refused where the ring or delta has no room", () => {
 		const data = { set: "table", description: patients.description, maximumRecordsPerSite: 1e9 };
 		expect(() => planTrees(job({}, { data }), WHO)).toThrow(/Lower data.maximumRecordsPerSite/);
-		expect(() => planTrees(job({ epsilon: 90 }), WHO)).toThrow(/cannot be kept/);
+		expect(() => planTrees(job({ epsilon: 90 }), WHO)).toThrow(/cannot be guaranteed/);
 	});
 });
