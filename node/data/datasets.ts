@@ -20,6 +20,9 @@ import type { DataService, Dataset, DatasetDetail } from "../api/data/datasets.t
 import type { Collection, Store } from "../store/index.ts";
 import type { AttachedJobs } from "../trainers/attachedJobs.ts";
 import type { Trainers } from "../trainers/trainers.ts";
+import { assignBudget, type OpenAccount } from "./accounts/budgetAssignment.ts";
+import { type BudgetOverride, type Match, requireValidOverride } from "./accounts/budgetChoice.ts";
+import { RecordIndex } from "./accounts/recordIndex.ts";
 import { dataAdded } from "./auditEntries.ts";
 import { detailOf, viewOf } from "./datasetViews.ts";
 import {
@@ -29,9 +32,6 @@ import {
 	type StreamingConfig,
 	type UnreadDataset,
 } from "./firstReading.ts";
-import { assignBudget, type OpenAccount } from "./overlap/budgetAssignment.ts";
-import { type BudgetOverride, type Match, requireValidOverride } from "./overlap/budgetChoice.ts";
-import { RecordIndex } from "./overlap/recordIndex.ts";
 import { publicSizes, requireCapacity } from "./publicSize.ts";
 import {
 	locationOf,

@@ -8,12 +8,12 @@ import { createInterface } from "node:readline/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { isCodeName, isIdentifierName } from "../../data/describing/identifiers.ts";
 import { type ColumnChoice, FILL, MIDDLE, proposalText } from "../../data/describing/proposal.ts";
+import { isYesOrNo, PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import type { ColumnTally } from "../../data/measuring/columnTally.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import { type Findings, ROW_NUMBER_PAIRS, rehearseColumns } from "../../data/measuring/findings.ts";
 import { labelOf, schemaOf } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration, MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
-import { isYesOrNo, PUBLIC_WORDS } from "../../data/measuring/publicWords.ts";
 import { printable } from "../common/text.ts";
 import { parseBounds, parseCategories } from "./options.ts";
 

@@ -9,7 +9,6 @@ import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts
 import { DECIMAL_MARKS, type DecimalMark } from "../../../src/data/features/numberTexts.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { TextFormat } from "../files/textFormat.ts";
-import { WORDS } from "../measuring/publicWords.ts";
 import type { LockedEngine } from "../sources/engine/lockedEngine.ts";
 import { rowNamesWarning } from "../sources/engine/rowNames.ts";
 import type { Table, TableColumn } from "../sources/engine/table.ts";
@@ -17,6 +16,7 @@ import { textSql } from "../sources/engine/tableTexts.ts";
 import { openTable } from "../sources/fileSource.ts";
 import { type FileLocation, recognized, type UnreadFile } from "../sources/location.ts";
 import { isIdentifierName } from "./identifiers.ts";
+import { WORDS } from "./publicWords.ts";
 
 export interface ColumnLook {
 	readonly name: string;

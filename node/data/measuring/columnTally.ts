@@ -13,8 +13,8 @@ import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { SparseHistogram } from "../../../src/privacy/mechanisms/partitionSelection.ts";
 import { DATE_EDGES, NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
+import { PUBLIC_WORDS } from "../describing/publicWords.ts";
 import { FrequentValues } from "./frequentValues.ts";
-import { PUBLIC_WORDS } from "./publicWords.ts";
 
 /** The cells between edges are those of numbers, then those of dates. */
 export const FIRST_DATE_CELL = NUMBER_EDGES.length - 1;

@@ -11,10 +11,10 @@ import {
 	DATE_EDGES,
 	NUMBER_EDGES,
 } from "../../../src/techniques/queries/measuredBounds.ts";
+import { counterpartOf, PUBLIC_WORDS } from "../describing/publicWords.ts";
 import { type ColumnTally, FIRST_DATE_CELL, isNone, RANGE_CELLS } from "./columnTally.ts";
 import type { FileTallies } from "./fileTallies.ts";
 import type { Declaration, MeasuredColumn, MeasuringPlan } from "./measuringPlan.ts";
-import { counterpartOf, PUBLIC_WORDS } from "./publicWords.ts";
 
 /**
  * What was found of each measured column, in the form of a declaration. Values are in the order of their noisy counts,

@@ -3,9 +3,9 @@
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { middleOf } from "../describing/proposal.ts";
+import { isYesOrNo } from "../describing/publicWords.ts";
 import type { Findings } from "./findings.ts";
 import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";
-import { isYesOrNo } from "./publicWords.ts";
 
 /** Selected categories of one column that get an input of their own, at most. */
 export const MAX_CATEGORIES = 1000;

@@ -13,9 +13,9 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
 import type { Store } from "../../store/index.ts";
 import { isIdentifierName } from "../describing/identifiers.ts";
+import { counterpartOf } from "../describing/publicWords.ts";
 import { type RegisteredDataset, registeredSchema } from "../registered.ts";
 import { headerSchema } from "./headerSchema.ts";
-import { counterpartOf } from "./publicWords.ts";
 
 type Stores = Pick<Store, "collection" | "mechanismExecutions" | "audit">;
 type CategoryColumn = Extract<FeatureColumn, { kind: "category" }>;

@@ -8,7 +8,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Collection, Store } from "../../store/index.ts";
-import type { Sketch } from "./sketch.ts";
+import type { Sketch } from "../overlap/sketch.ts";
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array, "must be bytes");
 

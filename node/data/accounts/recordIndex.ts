@@ -1,12 +1,12 @@
 /** Finds the datasets, current or removed, whose records a new one overlaps. */
 import { hasCode } from "../../../crypto/error.ts";
 import type { Store } from "../../store/index.ts";
+import type { Sketch } from "../overlap/sketch.ts";
 import { accountOf, locationOf, type RegisteredDataset, trainerOf } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
 import type { DataStreams } from "../streaming/streams.ts";
 import type { StreamedSet, Surveyed } from "../streaming/streamTasks.ts";
 import type { Match } from "./budgetChoice.ts";
-import type { Sketch } from "./sketch.ts";
 import { type SketchedRecords, SketchStore } from "./sketchStore.ts";
 
 /** Sketches that are in memory at once. */
