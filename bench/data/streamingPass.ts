@@ -2,7 +2,9 @@
  * Runs one pass of the streaming benchmark in a fresh process, so that earlier passes do not affect its
  * memory: `node streamingPass.ts '{"path": ..., ...}'` prints a {@link PassFigures}.
  */
-import { openLocation, type StreamedLocation } from "../../node/data/sources/location.ts";
+
+import type { StreamedLocation } from "../../node/data/sources/location.ts";
+import { openLocation } from "../../node/data/sources/openLocation.ts";
 import { surveySet } from "../../node/data/streaming/surveySet.ts";
 import { ShuffleWindow } from "../../src/data/batches/shuffleWindow.ts";
 import { passOver, type StepSampling } from "../../src/data/batches/streamedPass.ts";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openLocation } from "../../node/data/sources/location.ts";
+import { openLocation } from "../../node/data/sources/openLocation.ts";
 import { HistogramStream } from "../../node/data/streaming/histogramStream.ts";
 import type { JobRecords } from "../../node/data/streaming/jobRecords.ts";
 import { surveySet } from "../../node/data/streaming/surveySet.ts";

@@ -5,7 +5,7 @@ import { catalog } from "../../src/data/catalog.ts";
 import { collectRecords } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
-import { openLocation } from "./sources/location.ts";
+import { openLocation } from "./sources/openLocation.ts";
 
 /** The package's data/, seen from this file, or in a build from dist/. */
 export const SHIPPED_FOLDER = join(

@@ -48,3 +48,16 @@ export function headerlessNames(description: DatasetSchema, count: number): read
 	if (read.size > 0 && !isPositional(description)) return undefined;
 	return Array.from({ length: count }, (_, place) => positionalName(place));
 }
+
+/** The same records where nobody asks for labels and keys: to be predicted. Columns that have them may be there. */
+export function unlabelled(description: DatasetSchema): DatasetSchema {
+	const { label, key, ignore = [], ...described } = description;
+	const others = [...(label.kind === "none" ? [] : [label.column]), ...keyColumnsOf({ key })];
+	const columnOrder = columnOrderOf(description)?.slice();
+	return {
+		...described,
+		...(columnOrder && { columnOrder }),
+		label: { kind: "none" },
+		ignore: [...ignore, ...others],
+	};
+}

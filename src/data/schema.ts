@@ -6,7 +6,6 @@
 
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
-import { columnOrderOf } from "./columnOrder.ts";
 import type { Dataset, Floats } from "./dataset.ts";
 import { categoryIndex } from "./features/categories.ts";
 import { decimalSchema, missingValuesSchema } from "./features/columnFormat.ts";
@@ -97,19 +96,6 @@ export const datasetSchemaShape = z
 	});
 
 export type DatasetSchema = z.infer<typeof datasetSchemaShape>;
-
-/** The same records where nobody asks for labels and keys: to be predicted. Columns that have them may be there. */
-export function unlabelled(description: DatasetSchema): DatasetSchema {
-	const { label, key, ignore = [], ...described } = description;
-	const others = [...(label.kind === "none" ? [] : [label.column]), ...keyColumnsOf({ key })];
-	const columnOrder = columnOrderOf(description)?.slice();
-	return {
-		...described,
-		...(columnOrder && { columnOrder }),
-		label: { kind: "none" },
-		ignore: [...ignore, ...others],
-	};
-}
 
 /**
  * What to tell whoever uses a description that takes columns by their place: a file that has them in another

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { publicSizes } from "../../node/data/publicSize.ts";
-import { openLocation } from "../../node/data/sources/location.ts";
+import { openLocation } from "../../node/data/sources/openLocation.ts";
 import { collectRecords } from "../../src/data/collect.ts";
 import { type CodedRecords, gather } from "../../src/data/dataset.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";

@@ -2,7 +2,7 @@
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { examined, openLocation } from "../../data/sources/location.ts";
+import { examined, openLocation } from "../../data/sources/openLocation.ts";
 
 const READING = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 8 };
 

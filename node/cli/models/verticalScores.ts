@@ -4,9 +4,10 @@ import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { collectRecords } from "../../../src/data/collect.ts";
+import { unlabelled } from "../../../src/data/columnOrder.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { normalizedKey } from "../../../src/data/keys/keyForms.ts";
-import { type DatasetSchema, prepare, unlabelled } from "../../../src/data/schema.ts";
+import { type DatasetSchema, prepare } from "../../../src/data/schema.ts";
 import { alignmentOf } from "../../../src/techniques/psi/alignment.ts";
 import {
 	addPartScores,

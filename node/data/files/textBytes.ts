@@ -6,24 +6,12 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { z } from "zod";
 import type { Encoding } from "../../../src/data/textEncoding.ts";
 import { BlanksToTabs } from "./blankSeparated.ts";
 import { brokenGzip, unreadable } from "./fileKind.ts";
+import type { Sheet } from "./workbook/sheet.ts";
 
 const CHUNK_BYTES = 2 ** 20;
-
-/** A worksheet, and the range of columns in which it has cells. */
-export const sheetSchema = z.strictObject({
-	name: z.string(),
-	/** It was not named, but found among several by the schema's columns. */
-	isFound: z.literal(true).optional(),
-	firstColumn: z.int().gte(0),
-	columns: z.int().gte(1),
-	/** Columns, from 0, in which some numbers are stored as texts with a comma. */
-	commaColumns: z.array(z.int()).optional(),
-});
-export type Sheet = z.infer<typeof sheetSchema>;
 
 export interface PackedText {
 	readonly path: string;

@@ -12,9 +12,10 @@ import { isBlank, lastFilled, looksLikeRecord } from "./header.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
 import { notationOf } from "./notation.ts";
 import { rowsOf } from "./separator.ts";
-import { type PackedText, sheetSchema, unpacked } from "./textBytes.ts";
+import { type PackedText, unpacked } from "./textBytes.ts";
 import { layoutOf, type TextLayout } from "./textLayout.ts";
 import { checkText } from "./textStructure.ts";
+import { sheetSchema } from "./workbook/sheet.ts";
 
 export const textFormatSchema = z.strictObject({
 	gzip: z.boolean(),

@@ -1,6 +1,6 @@
 /** Addresses of records that are not in a file of this machine. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PostgresTable } from "./postgres/postgresSource.ts";
+import type { PostgresTable } from "./postgres/postgresConnection.ts";
 import type { RemoteFile } from "./remoteSource.ts";
 
 /** What an operator gives beside an address. */

@@ -2,7 +2,6 @@
 import { stat } from "node:fs/promises";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
 import { decidedFormatsSchema, type StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed } from "../../../src/data/split/split.ts";
@@ -10,8 +9,6 @@ import { fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";
 import { textFormat, textFormatSchema } from "../files/textFormat.ts";
 import type { RemoteSettings } from "./remoteSource.ts";
-import { withFormats } from "./sourceFormats.ts";
-import type { TableSourceOptions } from "./tableSource.ts";
 
 /** Absent where the dataset was registered with one notation for all its columns. */
 const formats = decidedFormatsSchema.optional();
@@ -75,69 +72,6 @@ export interface StreamSettings {
 	readonly remote?: RemoteSettings | undefined;
 	/** Where copies of texts in other encodings stand while they are read; the system's temporary folder by default. */
 	readonly copiesFolder?: string | undefined;
-}
-
-/**
- * Loads the reader of this kind of location: a thread that only knows where records lie has none.
- * @param options what is read
- * @throws AlthingError `data.*`; `data.changed` when a file is not the one that was registered
- */
-export async function openLocation(
-	location: StreamedLocation | UnreadFile,
-	description: DatasetSchema,
-	settings: StreamSettings,
-	options: TableSourceOptions = { raw: false },
-): Promise<RecordSource> {
-	const limits = { threads: settings.engineThreads, memoryMiB: settings.engineMemoryMiB };
-	switch (location.kind) {
-		case "file":
-			return openLocation(
-				(await examined(location, description, settings)).location,
-				description,
-				settings,
-				options,
-			);
-		case "postgres":
-			return (await import("./postgres/postgresSource.ts")).openPostgres(location, description);
-		case "remote":
-			return (await import("./remoteSource.ts")).openRemote(location, description, {
-				...options,
-				formats: location.formats,
-				limits,
-				remote: settings.remote,
-			});
-		default:
-			await requireUnchanged(location);
-			return (await import("./fileSource.ts")).openFile(location, description, {
-				...options,
-				formats: location.formats,
-				limits,
-				copiesFolder: settings.copiesFolder,
-			});
-	}
-}
-
-/**
- * Finds out how to read a source that is not registered: what the file is, and the format of each described column.
- * @param stated wins over what the schema states
- * @throws AlthingError `data.*`: see {@link recognized} and decideFormats
- */
-export async function examined(
-	unread: StreamedLocation | UnreadFile,
-	description: DatasetSchema,
-	settings: StreamSettings,
-	{ stated = statedOf(unread), signal }: { stated?: StatedFormats | undefined; signal?: AbortSignal } = {},
-): ReturnType<typeof withFormats> {
-	const found = unread.kind === "file" ? await recognized(unread, description) : unread;
-	if (found.kind === "idx") return { location: found, warnings: [] };
-	const source = await openLocation(found, description, settings);
-	return withFormats(found, source, description, stated, signal).finally(() => source.close());
-}
-
-function statedOf(unread: StreamedLocation | UnreadFile): StatedFormats {
-	if (unread.kind !== "file") return {};
-	const { decimal, stated } = unread;
-	return { ...(decimal && { decimal: decimal === "," ? "comma" : "point" }), ...stated };
 }
 
 /**

@@ -11,7 +11,7 @@ import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localD
 import { decodeLocalState, NEW_SITE } from "../../../src/techniques/training/local/localState.ts";
 import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
-import { openLocation } from "../sources/location.ts";
+import { openLocation } from "../sources/openLocation.ts";
 import type { HistogramStream } from "./histogramStream.ts";
 import type { JobRecords } from "./jobRecords.ts";
 import type { JobStream } from "./jobStream.ts";

@@ -14,13 +14,8 @@ import { unusable } from "../../../src/data/survey/unusableRecords.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import { headerlessWarning } from "../files/textWarnings.ts";
 import { SketchBuilder } from "../overlap/sketch.ts";
-import {
-	examined,
-	openLocation,
-	recognized,
-	requireUnchanged,
-	type StreamedLocation,
-} from "../sources/location.ts";
+import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
+import { examined, openLocation } from "../sources/openLocation.ts";
 import { repeatedKeyWarning } from "../splitWarnings.ts";
 import type { Surveyed, SurveyedSet } from "./streamTasks.ts";
 

@@ -1,13 +1,21 @@
 /** Which columns of a file or table a description wants, and as what. */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../schema.ts";
-import { columnsOf, type FeatureColumn } from "./featureColumns.ts";
+import { columnsOf, type FeatureColumn, type Features } from "./featureColumns.ts";
 import { keyColumnsOf } from "./keyColumns.ts";
 import { caseless, normalText } from "./text.ts";
 
 /** Columns that an error lists of each kind. */
 const MAX_LISTED = 100;
+
+/** The parts of a dataset schema that select columns. */
+interface SchemaColumns {
+	readonly name: string;
+	readonly features: Features;
+	readonly label: { readonly kind: "none" } | { readonly kind: "class" | "number"; readonly column: string };
+	readonly key?: string | readonly string[] | undefined;
+	readonly ignore?: readonly string[] | undefined;
+}
 
 /** Where a column stands in the file, from 0, and its name there. */
 interface PlacedColumn {
@@ -33,7 +41,7 @@ export interface SourceColumns {
  *   `data.duplicate_column`
  */
 export function sourceColumns(
-	description: DatasetSchema,
+	description: SchemaColumns,
 	header: readonly string[],
 	source = "The file",
 ): SourceColumns {
@@ -84,7 +92,7 @@ export function sourceColumns(
 }
 
 /** @throws AlthingError `data.wrong_feature_count` */
-export function requireFeatureCount(actual: number, { name, features }: DatasetSchema): void {
+export function requireFeatureCount(actual: number, { name, features }: SchemaColumns): void {
 	const expected = columnsOf(features).length;
 	if (actual === expected) return;
 	throw new AlthingError(

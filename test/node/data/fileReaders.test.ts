@@ -7,7 +7,7 @@ import { DuckDBInstance } from "@duckdb/node-api";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { openLockedEngine } from "../../../node/data/sources/engine/lockedEngine.ts";
-import { openLocation } from "../../../node/data/sources/location.ts";
+import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";

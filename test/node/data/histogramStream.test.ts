@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from "vitest";
-import { openLocation, type StreamedLocation } from "../../../node/data/sources/location.ts";
+import type { StreamedLocation } from "../../../node/data/sources/location.ts";
+import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import { HistogramStream } from "../../../node/data/streaming/histogramStream.ts";
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
 import { trainTrees } from "../../../src/analysis/simulation/trees.ts";

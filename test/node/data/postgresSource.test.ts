@@ -2,8 +2,9 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { examined } from "../../../node/data/sources/location.ts";
-import { openPostgres, type PostgresTable } from "../../../node/data/sources/postgres/postgresSource.ts";
+import { examined } from "../../../node/data/sources/openLocation.ts";
+import type { PostgresTable } from "../../../node/data/sources/postgres/postgresConnection.ts";
+import { openPostgres } from "../../../node/data/sources/postgres/postgresSource.ts";
 import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { ColumnChunk } from "../../../src/data/columns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";

@@ -1,10 +1,6 @@
 /** Reads files in this thread, as the threads of a node do. */
-import {
-	type FileLocation,
-	openLocation,
-	type StreamedLocation,
-	type UnreadFile,
-} from "../../../node/data/sources/location.ts";
+import type { FileLocation, StreamedLocation, UnreadFile } from "../../../node/data/sources/location.ts";
+import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import type { Surveyed } from "../../../node/data/streaming/streamTasks.ts";
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
 import { collectParts, collectRecords } from "../../../src/data/collect.ts";

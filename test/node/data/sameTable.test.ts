@@ -7,7 +7,7 @@ import type { SplitRecords } from "../../../node/budget/budgets.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
 import { publicSizes } from "../../../node/data/publicSize.ts";
 import { dealingOf, registeredSchema } from "../../../node/data/registered.ts";
-import { openLocation } from "../../../node/data/sources/location.ts";
+import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import { streamOffer } from "../../../node/data/streaming/offer.ts";
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";

@@ -6,8 +6,8 @@ import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { empty } from "../fileKind.ts";
 import { knownNames, MAX_ROWS_ABOVE } from "../header.ts";
 import { pastLimit } from "../limits.ts";
-import type { Sheet } from "../textBytes.ts";
 import { CommaColumns, withoutDecimalMark } from "./commaColumns.ts";
+import type { Sheet } from "./sheet.ts";
 import { sheetRows } from "./sheetRows.ts";
 import { openWorkbook, type Workbook } from "./workbook.ts";
 

@@ -3,7 +3,6 @@ import { columnsNamed } from "../../../../src/data/columnOrder.ts";
 import { type SourceColumns, sourceColumns } from "../../../../src/data/features/sourceColumns.ts";
 import { caseless } from "../../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
-import type { TableColumn } from "./table.ts";
 
 /** What pandas and readr call an unnamed first column, and Arrow an unnamed index. */
 const NAMES = /^(?:Unnamed: 0(?:\.\d+)?|\.\.\.1|__index_level_\d+__)$/;
@@ -15,7 +14,10 @@ export function markingRowNames<Column extends { readonly name: string }>(
 	return NAMES.test(column.name) ? { ...column, isRowNames: true } : column;
 }
 
-type NamedColumn = Pick<TableColumn, "name" | "isRowNames">;
+interface NamedColumn {
+	readonly name: string;
+	readonly isRowNames?: boolean | undefined;
+}
 
 /**
  * Matches a table's columns with a schema, ignoring row names unless the schema names them or counts them as features.

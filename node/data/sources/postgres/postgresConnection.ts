@@ -6,8 +6,18 @@ import { readFile } from "node:fs/promises";
 import { Socket } from "node:net";
 import pg from "pg";
 import { AlthingError } from "../../../../crypto/error.ts";
+import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
 import { databaseCredentialsSchema, readCredentials } from "../credentials.ts";
-import type { PostgresTable } from "./postgresSource.ts";
+
+export interface PostgresTable {
+	readonly host: string;
+	readonly port: number;
+	readonly database: string;
+	readonly schema: string;
+	readonly table: string;
+	readonly credentialsFile: string;
+	readonly formats?: DecidedFormats | undefined;
+}
 
 const CONNECT_TIMEOUT_MS = 15_000;
 

@@ -23,17 +23,7 @@ import {
 	postgresColumn,
 	textOf,
 } from "./postgresCells.ts";
-import { connect, explained, nameOf } from "./postgresConnection.ts";
-
-export interface PostgresTable {
-	readonly host: string;
-	readonly port: number;
-	readonly database: string;
-	readonly schema: string;
-	readonly table: string;
-	readonly credentialsFile: string;
-	readonly formats?: DecidedFormats | undefined;
-}
+import { connect, explained, nameOf, type PostgresTable } from "./postgresConnection.ts";
 
 const FETCHED_ROWS = 4096;
 

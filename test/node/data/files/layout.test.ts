@@ -4,7 +4,8 @@ import { lookInto } from "../../../../node/data/describing/fileLook.ts";
 import { BlanksToTabs, withTabs } from "../../../../node/data/files/blankSeparated.ts";
 import { textFormat } from "../../../../node/data/files/textFormat.ts";
 import { linesOfRecords } from "../../../../node/data/files/textStructure.ts";
-import { datasetSchemaShape, unlabelled } from "../../../../src/data/schema.ts";
+import { unlabelled } from "../../../../src/data/columnOrder.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { recordsIn, surveyed, unread } from "../reading.ts";
 import { NUMBER, refusal, schemaOf, scratch, tableIn } from "./tables.ts";
 

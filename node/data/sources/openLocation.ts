@@ -1,0 +1,70 @@
+/** Opens a dataset's location with the reader for its kind: a local file, a Postgres table or a remote object. */
+import type { RecordSource } from "../../../src/data/columns.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { recognized, requireUnchanged, type StreamedLocation, type StreamSettings, type UnreadFile } from "./location.ts";
+import { withFormats } from "./sourceFormats.ts";
+import type { TableSourceOptions } from "./tableSource.ts";
+
+/**
+ * Loads the reader of this kind of location: a thread that only knows where records lie has none.
+ * @param options what is read
+ * @throws AlthingError `data.*`; `data.changed` when a file is not the one that was registered
+ */
+export async function openLocation(
+	location: StreamedLocation | UnreadFile,
+	description: DatasetSchema,
+	settings: StreamSettings,
+	options: TableSourceOptions = { raw: false },
+): Promise<RecordSource> {
+	const limits = { threads: settings.engineThreads, memoryMiB: settings.engineMemoryMiB };
+	switch (location.kind) {
+		case "file":
+			return openLocation(
+				(await examined(location, description, settings)).location,
+				description,
+				settings,
+				options,
+			);
+		case "postgres":
+			return (await import("./postgres/postgresSource.ts")).openPostgres(location, description);
+		case "remote":
+			return (await import("./remoteSource.ts")).openRemote(location, description, {
+				...options,
+				formats: location.formats,
+				limits,
+				remote: settings.remote,
+			});
+		default:
+			await requireUnchanged(location);
+			return (await import("./fileSource.ts")).openFile(location, description, {
+				...options,
+				formats: location.formats,
+				limits,
+				copiesFolder: settings.copiesFolder,
+			});
+	}
+}
+
+/**
+ * Finds out how to read a source that is not registered: what the file is, and the format of each described column.
+ * @param stated wins over what the schema states
+ * @throws AlthingError `data.*`: see {@link recognized} and decideFormats
+ */
+export async function examined(
+	unread: StreamedLocation | UnreadFile,
+	description: DatasetSchema,
+	settings: StreamSettings,
+	{ stated = statedOf(unread), signal }: { stated?: StatedFormats | undefined; signal?: AbortSignal } = {},
+): ReturnType<typeof withFormats> {
+	const found = unread.kind === "file" ? await recognized(unread, description) : unread;
+	if (found.kind === "idx") return { location: found, warnings: [] };
+	const source = await openLocation(found, description, settings);
+	return withFormats(found, source, description, stated, signal).finally(() => source.close());
+}
+
+function statedOf(unread: StreamedLocation | UnreadFile): StatedFormats {
+	if (unread.kind !== "file") return {};
+	const { decimal, stated } = unread;
+	return { ...(decimal && { decimal: decimal === "," ? "comma" : "point" }), ...stated };
+}
