@@ -2,7 +2,13 @@
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { recognized, requireUnchanged, type StreamedLocation, type StreamSettings, type UnreadFile } from "./location.ts";
+import {
+	recognized,
+	requireUnchanged,
+	type StreamedLocation,
+	type StreamSettings,
+	type UnreadFile,
+} from "./location.ts";
 import { withFormats } from "./sourceFormats.ts";
 import type { TableSourceOptions } from "./tableSource.ts";
 
