@@ -97,15 +97,18 @@ export interface RecordSource {
 	close(): Promise<void>;
 }
 
-/** What streamed records are labelled with. */
-export type StreamedLabel = Exclude<DatasetSchema["label"], { kind: "none" }>;
+type Label = Exclude<DatasetSchema["label"], { kind: "none" }>;
 
-/** @throws AlthingError `data.cannot_stream` for records of vertical learning, which are looked up by their keys */
-export function streamedLabel({ name, label, key }: DatasetSchema): StreamedLabel {
-	if (label.kind !== "none" && key === undefined) return label;
+/**
+ * Returns the label that a model trains on. A key column is no obstacle: the train/test split hashes it like any other
+ * cell, and it is never a model input.
+ * @throws AlthingError `data.cannot_stream` if the schema has no label. Such jobs are refused when they are planned.
+ */
+function requireLabel({ name, label }: DatasetSchema): Label {
+	if (label.kind !== "none") return label;
 	throw new AlthingError(
 		"data.cannot_stream",
-		`Records by "${name}" have ${label.kind === "none" ? "no label" : "a key column"}: vertical learning looks records up by their keys, so they must fit in memory. Add the file without streaming.`,
+		`Schema "${name}" has no label, so no model can be trained or evaluated on it alone. Add a label to the schema, or use technique vertical_learning.`,
 		{ description: name },
 	);
 }
@@ -115,7 +118,7 @@ export class RecordShaper {
 	readonly width: number;
 	readonly #source: Pick<RecordSource, "name" | "columns">;
 	readonly #description: Pick<DatasetSchema, "name" | "features">;
-	readonly #label: StreamedLabel;
+	readonly #label: Label;
 	readonly #encoder: FeatureEncoder;
 	readonly #float32Codes: boolean;
 
@@ -132,7 +135,7 @@ export class RecordShaper {
 		requireFeatureCount(source.columns.length, description);
 		this.#source = source;
 		this.#description = description;
-		this.#label = streamedLabel(description);
+		this.#label = requireLabel(description);
 		this.#encoder = new FeatureEncoder(description.features);
 		this.width = this.#encoder.width;
 	}

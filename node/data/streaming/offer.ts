@@ -1,7 +1,6 @@
 /** What a set that is read in passes can do for a job, before the job is accepted. */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import { streamedLabel } from "../../../src/data/columns.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
 import { counterBytes } from "../../../src/data/occurrenceCounter.ts";
 import type { Passes } from "../../../src/jobs/passes.ts";
@@ -48,7 +47,6 @@ export function streamOffer(
 			if (typeof how === "string")
 				return new AlthingError("data.cannot_stream", `data set ${name} is read in passes here: ${how}`);
 			try {
-				streamedLabel(description);
 				const { rounds } = spec.training;
 				const here = { features: inputCount(description), trainingRows, memoryMiB: batchMemoryMiB };
 				if (how.kind === "epochs") shuffleRows(spec.training, here);

@@ -175,7 +175,24 @@ it("holds small files in memory, whatever they are packed into, and reads large 
 	);
 });
 
-it("reads the keys alone of data sets of any size, and trains on none that has them", async () => {
+it("trains on a dataset with a key as on one that ignores that column", async () => {
+	const rows = ROWS.map((row, i) => [...row, `P${i % 50}`]);
+	const path = await file("keyed.csv", rows, ["weight", "age", "ill", "patient"]);
+	await datasets.add({ name: "ignored", path, description: { ...description, ignore: ["patient"] } });
+	const added = await datasets.add({ name: "keyed", path, description: { ...description, key: "patient" } });
+	const parts = await datasets.parts("keyed");
+	expect(parts.train.columns).toEqual(["weight", "age"]);
+	expect([parts.train.rows + parts.heldOut.rows, parts.heldOut.rows]).toEqual([60, added.heldOutRows]);
+	expect(parts).toEqual(await datasets.parts("ignored"));
+});
+
+it("gives no training records of a dataset without a label", async () => {
+	const unlabeled = { ...description, key: "ill", label: { kind: "none" } };
+	await datasets.add({ name: "unlabeled", path: await file("unlabeled.csv"), description: unlabeled });
+	await expect(datasets.parts("unlabeled")).rejects.toThrow(/has no label/);
+});
+
+it("reads only the keys of a streamed dataset", async () => {
 	await open(0.0001);
 	const { label: _, ...others } = description;
 	const keyed = { ...others, key: "ill", label: { kind: "none" } };
