@@ -36,7 +36,7 @@ const EXTENSION = "httpfs";
 export async function openRemote(
 	{ url, credentialsFile }: RemoteFile,
 	description: DatasetSchema,
-	{ limits, remote, raw, formats }: RemoteOptions,
+	{ limits, remote, ...options }: RemoteOptions,
 ): Promise<RecordSource> {
 	if (remote === undefined)
 		throw new AlthingError(
@@ -60,7 +60,7 @@ export async function openRemote(
 		);
 	});
 	try {
-		return new TableSource(engine, await parquetTable(engine, url, url), description, { raw, formats });
+		return new TableSource(engine, await parquetTable(engine, url, url), description, options);
 	} catch (error) {
 		engine.close();
 		throw error;
