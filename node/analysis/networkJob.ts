@@ -1,4 +1,4 @@
-/** The job that tuning and the audit with canaries take: both work on a network's gradients. */
+/** Validates a job for hyperparameter tuning or a canary audit. Both require a gradient-trained model. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
@@ -6,9 +6,9 @@ import { isTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 
 const REFUSALS = {
 	tuning:
-		"Tuning is for networks and regressions. Start with the defaults of this model, or compare settings on public records with `althing testnet --job FILE`",
+		"Tuning supports only neural networks and regressions. Start with this model's defaults, or compare settings on public records with `althing testnet --job FILE`",
 	audit:
-		"The audit with canaries is for networks and regressions. For this model, `althing budget audit` checks that every release was charged",
+		"The canary audit supports only neural networks and regressions. For this model, `althing budget audit` checks that every release was charged",
 };
 
 /** @throws AlthingError `job.invalid`, saying what to do instead for a model for tables */

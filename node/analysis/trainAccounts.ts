@@ -1,4 +1,7 @@
-/** The node's side of `althing train`: a file's budget account, the checks before the first charge, and that charge. */
+/**
+ * The node's side of `althing train`: opens a file's budget account, checks the job before any budget is
+ * spent, and charges the schema measurement.
+ */
 
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -92,11 +95,11 @@ export class TrainAccounts implements TrainService {
 		if (techniqueOf(spec).alone !== true || spec.data.set !== dataset)
 			throw new AlthingError(
 				"job.invalid",
-				`The job must be of technique differential_privacy, on dataset ${dataset}.`,
+				`The job must use technique differential_privacy on dataset ${dataset}.`,
 			);
 		const specBytes = encodeCanonical(spec as never).length;
 		if (specBytes > MAX_SPEC_BYTES) {
-			const reason = `with its schema the job has ${specBytes} bytes, and a job has at most ${MAX_SPEC_BYTES}; use fewer columns or categories`;
+			const reason = `the job and its schema take ${specBytes} bytes, and a job has at most ${MAX_SPEC_BYTES}; use fewer columns or categories`;
 			throw refused({ code: "job.too_large", reason });
 		}
 		const charter = ownCharter(self.peer, config.organization.name);

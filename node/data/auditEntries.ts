@@ -1,4 +1,7 @@
-/** What the audit log says of data sets: public sizes and the names of columns, and not where the records lie. */
+/**
+ * Audit log entries about datasets. They contain public sizes and column names, but never a dataset's
+ * location.
+ */
 
 import type { FactsOf, NewEntry } from "../../src/audit/entry.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";

@@ -1,4 +1,4 @@
-/** Records of the data sets that are shipped in data/, for sweeps, testnets, benchmarks and tests. */
+/** Loads the datasets bundled in data/ for sweeps, testnets, benchmarks and tests. */
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { catalog } from "../../src/data/catalog.ts";
@@ -26,7 +26,7 @@ export async function loadCatalogDataset(name: string, folder: string): Promise<
 	if (found === undefined) {
 		throw new AlthingError(
 			"data.unknown_dataset",
-			`There is no shipped data set "${name}". Choose one of: ${[...catalog.keys()].join(", ")}.`,
+			`There is no bundled dataset "${name}". Choose one of: ${[...catalog.keys()].join(", ")}.`,
 			{ name },
 		);
 	}

@@ -1,4 +1,4 @@
-/** Data sets as the RPC shows them. */
+/** RPC views of datasets, filtered by what the caller's role may see. */
 
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { columnsOf, isLenient } from "../../src/data/features/featureColumns.ts";
@@ -110,19 +110,21 @@ function uncomparedWarning(dataset: RegisteredDataset): string[] {
 function budgetWarning({ name, account, overlaps, budgetChosen }: RegisteredDataset): string[] {
 	if (budgetChosen)
 		return [
-			`The operator assigned it to budget ${account ?? name}. What other budgets spend on the same records is not counted there.`,
+			`The operator assigned it to budget ${account ?? name}. That budget does not count what other budgets spend on the same records.`,
 		];
 	if (overlaps !== undefined)
 		return [
-			`Its records overlap those of dataset ${overlaps}, and it shares its budget (${account}): what one spends, both have spent. If they are different records, remove it and add it again with \`--budget-of ${name} --reason TEXT\`.`,
+			`Its records overlap those of dataset ${overlaps}, and it shares its budget (${account}): a charge to either counts against both. If they are different records, remove it and add it again with \`--budget-of ${name} --reason TEXT\`.`,
 		];
 	return account === undefined
 		? []
-		: [`It has the records of data set ${account}, and shares its budget: what one spends, both have spent.`];
+		: [
+				`It has the same records as dataset ${account} and shares its budget: a charge to either counts against both.`,
+			];
 }
 
 function warned(doubt: string): string {
-	return `${doubt}: nothing can be learned from it. Check its unit and the description.`;
+	return `${doubt}, so nothing can be learned from it. Check the column's unit and the schema.`;
 }
 
 function plain({ rows, columns, unseenClasses }: DataSummary): NonNullable<DatasetDetail["summary"]> {

@@ -1,4 +1,4 @@
-/** The data sets an organization has registered: where they lie, how they are described, their secret split key. */
+/** The dataset registry: each dataset's location, schema, budget account and secret split key. */
 
 import { resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
@@ -139,7 +139,7 @@ export class Datasets implements DataService {
 		if (dataset === undefined) {
 			throw new AlthingError(
 				"data.not_found",
-				`there is no data set named ${name}; \`althing data ls\` lists them`,
+				`There is no dataset named ${name}. List datasets with \`althing data ls\`.`,
 				{ name },
 			);
 		}
@@ -207,7 +207,7 @@ export class Datasets implements DataService {
 		if (this.#known.has(name) || this.#reading.get(name)?.error === null) {
 			throw new AlthingError(
 				"data.exists",
-				`there is a data set named ${name} already; remove it first or choose another name`,
+				`A dataset named ${name} already exists. Remove it first, or choose another name.`,
 			);
 		}
 		requireValidOverride(name, params, this.#latest);
@@ -243,7 +243,7 @@ export class Datasets implements DataService {
 		if (trainer === undefined || !("heldBy" in unread.description.features))
 			throw new AlthingError(
 				"data.bad_description",
-				"Records that a trainer holds are registered by its name, trainer://NAME, with `features: { heldBy: trainer }` in their description.",
+				"To register records that a trainer holds, use the path trainer://NAME and set `features: { heldBy: trainer }` in the schema.",
 			);
 		const sketchKey = await this.#index.key();
 		return readHeld(unread, trainer, { jobs: this.attachedJobs, registered: this.#registered, sketchKey });
@@ -373,7 +373,7 @@ export class Datasets implements DataService {
 		if (dataset.streamed === undefined && trainerOf(dataset) === undefined) return dataset;
 		throw new AlthingError(
 			"data.cannot_stream",
-			`data set ${name} is not held in memory, and ${what} needs that; add a part of it that fits as a data set of its own`,
+			`Dataset ${name} is not held in memory, which ${what} requires. Register a subset that fits in memory as a separate dataset.`,
 			{ name },
 		);
 	}
@@ -390,7 +390,7 @@ export class Datasets implements DataService {
 					? this.attachedJobs.refusal(trainer, passes)
 					: new AlthingError(
 							"data.cannot_stream",
-							`data set ${name} is held by trainer ${trainer}, which trains models and answers nothing else`,
+							`dataset ${name} is held by trainer ${trainer}, which supports only training`,
 						);
 			return { ...dataset, stream: { bytes: 0, refusal } };
 		}
@@ -451,7 +451,7 @@ function requireLikely(description: DatasetSchema, summary: DataSummary): void {
 	if (doubts.length === 0) return;
 	throw new AlthingError(
 		"data.unlikely_values",
-		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check their units and the description. To register the data set all the same, say --accept.`,
+		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check their units and the schema. To register the dataset anyway, pass --accept.`,
 		{ doubts },
 	);
 }
@@ -467,7 +467,7 @@ function describe(given: string | Record<string, unknown>): DatasetSchema {
 		if (entry !== undefined) return entry.description;
 		throw new AlthingError(
 			"data.unknown_description",
-			`there is no built-in description "${given}"; choose one of ${[...catalog.keys()].join(", ")} or give the description itself`,
+			`There is no built-in schema "${given}". Choose one of ${[...catalog.keys()].join(", ")}, or provide your own schema.`,
 		);
 	}
 	const parsed = datasetSchemaShape.safeParse(given);
@@ -477,5 +477,5 @@ function describe(given: string | Record<string, unknown>): DatasetSchema {
 }
 
 function noTrainers(): never {
-	throw new AlthingError("trainer.not_found", "there are no trainers here");
+	throw new AlthingError("trainer.not_found", "This node has no trainers.");
 }

@@ -1,4 +1,7 @@
-/** Reads the records of a dataset that is being added: their number, their split, their sketch and where they stay. */
+/**
+ * The first pass over a new dataset. It counts and sketches the records, assigns the train/test split, and
+ * decides between memory and streaming.
+ */
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { SplitKind } from "../../src/data/split/split.ts";
@@ -133,7 +136,7 @@ function placed(
 	if (location.kind === "idx")
 		throw new AlthingError(
 			"data.cannot_stream",
-			`IDX files are read whole; convert ${location.path} to Parquet or CSV to stream it`,
+			`IDX files cannot be streamed. Convert ${location.path} to Parquet or CSV.`,
 			{ path: location.path },
 		);
 	return { streamed: location };

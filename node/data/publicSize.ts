@@ -1,6 +1,6 @@
 /**
- * How large a data set is as others may learn of it. An exact number would tell, asked twice, whether a record was
- * added in between; so everything that leaves the node, refusals and declarations, goes by these numbers.
+ * The public size of a dataset. Exact counts at two points in time would reveal whether a record was added,
+ * so everything that leaves the node, including refusals, uses a rounded or declared size.
  */
 
 import { AlthingError } from "../../crypto/error.ts";
@@ -42,7 +42,7 @@ export function requireCapacity(dataset: RegisteredDataset): void {
 	if (rows <= capacity && trainingRows <= declared.trainingRows) return;
 	throw new AlthingError(
 		"data.over_capacity",
-		`The data set has ${rows} records, ${trainingRows} of them for training: more than a capacity of ${capacity} has room for. Say a capacity of ${roundedCount(Math.max(rows, trainingRows / (1 - HELD_OUT_FRACTION)))} or more.`,
+		`The dataset has ${rows} records, ${trainingRows} of them for training, which exceeds a capacity of ${capacity}. Set a capacity of ${roundedCount(Math.max(rows, trainingRows / (1 - HELD_OUT_FRACTION)))} or more.`,
 		{ capacity },
 	);
 }

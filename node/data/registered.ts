@@ -1,4 +1,4 @@
-/** What is kept of a data set that an organization has registered. */
+/** The stored form of a registered dataset, and the identifiers of its split and budget account. */
 
 import { z } from "zod";
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";

@@ -1,4 +1,4 @@
-/** Values that are made once for all who ask while somebody holds them, and forgotten with the last one who does. */
+/** A weak cache. Concurrent callers share one value, which is released when the last of them drops it. */
 export class SharedWhileHeld<Value extends object> {
 	readonly #held = new Map<string, WeakRef<Value>>();
 	readonly #making = new Map<string, Promise<Value>>();

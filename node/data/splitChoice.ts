@@ -1,4 +1,7 @@
-/** Which train/test split a registration gets, and whether the ledger may treat it as an earlier one. */
+/**
+ * Chooses the train/test split of a new registration, and decides whether the ledger may treat it as an
+ * earlier split.
+ */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { isLegacySplit, type SplitKind } from "../../src/data/split/split.ts";

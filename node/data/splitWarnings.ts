@@ -28,11 +28,11 @@ export function splitWarnings(
 	const warnings: string[] = [];
 	if (hasIdenticalRows(sketch, dataset.trainingRows + dataset.heldOutRows))
 		warnings.push(
-			`The dataset has identical rows, and ${cause}, so all copies of a row are in the same part. If many rows repeat, held-out metrics are biased. To split them, add a column with a unique id for each row and list it under \`ignore\`.`,
+			`The dataset has identical rows, and ${cause}, so all copies of a row are on the same side of the split. If many rows repeat, test metrics are biased. To split them, add a column with a unique id for each row and list it under \`ignore\`.`,
 		);
 	if (kind === "raw" && dataset.revision !== earlier?.revision)
 		warnings.push(
-			`The file differs from the one registered before, and ${cause}, which depends on how cells are written. A row that was edited or saved with another spelling may have changed its part, so earlier models may have been trained on rows that are held out.`,
+			`The file differs from the one registered before, and ${cause}, which depends on how cells are written. A row that was edited or saved with another spelling may have changed sides, so earlier models may have been trained on rows of the test set.`,
 		);
 	return warnings;
 }

@@ -1,6 +1,6 @@
 /**
- * One trial: a job trained in simulation by the nodes' own code, and what its model says of records it never saw.
- * Nothing is charged, so the records have to be public or synthetic.
+ * One trial: simulates a job with the node's own training code, and returns the model's predictions on test
+ * records. No budget is charged, so the records must be public or synthetic.
  */
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { type Dataset, gather } from "../data/dataset.ts";

@@ -1,9 +1,7 @@
 /**
- * The data sets shipped in data/ and their public descriptions.
- *
- * Bounds come from the sets' public documentation (pixel ranges, percentages) or are round
- * numbers for the physical quantity, chosen once and published here. A federation over its
- * own data must choose its bounds the same way: from what is publicly known of the quantity.
+ * The datasets bundled in data/, with their public schemas.
+ * Bounds come from each dataset's public documentation (pixel ranges, percentages), or are round numbers for
+ * the physical quantity. A federation must likewise choose its bounds from public knowledge.
  */
 import type { DatasetSchema } from "./schema.ts";
 

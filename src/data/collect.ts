@@ -1,4 +1,4 @@
-/** Records of a source brought into memory: the same ones, bit for bit, as passes over it hand out. */
+/** Loads a record source into memory. The records are bit for bit the same as those of a streamed pass. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { Rows } from "./batches/plannedBatches.ts";
 import { chunksUntil, type Part, passOver } from "./batches/streamedPass.ts";
@@ -128,7 +128,7 @@ function duplicateKey(source: string, key: DatasetSchema["key"]): AlthingError {
 	const column = keyColumnsOf({ key }).join(", ");
 	return new AlthingError(
 		"data.duplicate_key",
-		`${source}: several records have the same value in the key column "${column}". Every record needs a key of its own.`,
+		`${source}: several records have the same value in the key column "${column}". Each record must have a unique key.`,
 		{ source, column },
 	);
 }

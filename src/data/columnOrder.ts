@@ -1,4 +1,6 @@
-/** The names of the columns of a file without a header, from its schema. */
+/**
+ * Derives column names and their order from a schema, for files without a header and for prediction inputs.
+ */
 
 import { keyColumnsOf } from "./features/keyColumns.ts";
 import { normalText } from "./features/text.ts";

@@ -1,7 +1,6 @@
 /**
- * Records column by column, a chunk at a time: how data that does not fit in memory is read.
- * Readers (node/data/streaming) yield chunks; {@link RecordShaper} turns a record of one into what a
- * model and the split see, with the same bounds and the same rounding as `prepare` of a data set in memory.
+ * The columnar streaming interface. A {@link RecordSource} (node/data/sources) yields chunks, and
+ * {@link RecordShaper} converts each record to model inputs with the same bounds and rounding as `prepare`.
  */
 import { AlthingError } from "../../crypto/error.ts";
 import { FeatureEncoder, scaledLabel } from "./features/featureEncoder.ts";

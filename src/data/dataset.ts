@@ -1,4 +1,4 @@
-/** A table of numbers in memory: what readers produce and trainers consume. */
+/** An in-memory table of numbers, as produced by readers and consumed by trainers. */
 
 export type Floats = Float32Array | Float64Array;
 
@@ -38,7 +38,7 @@ export function gather<Values extends Floats>(
 	const labels = floats(indices.length);
 	for (const [position, index] of indices.entries()) {
 		if (index < 0 || index >= dataset.rows) {
-			throw new RangeError(`Row ${index} is outside a data set of ${dataset.rows} rows.`);
+			throw new RangeError(`Row ${index} is outside a dataset of ${dataset.rows} rows.`);
 		}
 		features.set(dataset.features.subarray(index * width, (index + 1) * width), position * width);
 		labels[position] = dataset.labels[index]!;

@@ -1,4 +1,4 @@
-/** Reading a data file whole, gzip-compressed or plain. */
+/** Reads a plain or gzip-compressed data file into memory. */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { AlthingError } from "../../crypto/error.ts";
@@ -28,7 +28,7 @@ export function readDataFile(path: string): Uint8Array {
 		} catch (error) {
 			throw new AlthingError(
 				"data.unreadable",
-				`Data file ${path} starts like gzip but cannot be unpacked; it may be cut short. Copy it again and compare its checksum.`,
+				`Data file ${path} starts like gzip but cannot be decompressed; it may be cut short. Copy it again and compare its checksum.`,
 				{ path },
 				{ cause: error },
 			);
@@ -37,7 +37,7 @@ export function readDataFile(path: string): Uint8Array {
 	if (bytes.length === 0) {
 		throw new AlthingError(
 			"data.empty",
-			`Data file ${path} is empty. Point the data set at a file with records.`,
+			`Data file ${path} is empty. Point the dataset at a file with records.`,
 			{
 				path,
 			},

@@ -17,7 +17,7 @@ export function readIdx(imagesPath: string, labelsPath: string): Dataset {
 	if (labels.sizes[0] !== rows) {
 		throw new AlthingError(
 			"data.length_mismatch",
-			`${imagesPath} holds ${rows} images but ${labelsPath} holds ${labels.sizes[0]} labels. Use two files of the same set.`,
+			`${imagesPath} holds ${rows} images but ${labelsPath} holds ${labels.sizes[0]} labels. Use two files from the same dataset.`,
 			{ imagesPath, labelsPath },
 		);
 	}
@@ -50,7 +50,9 @@ function readIdxFile(path: string, dimensions: number): { sizes: number[]; value
 	const expected = headerBytes + sizes.reduce((product, size) => product * size, 1);
 	if (bytes.length !== expected) throw truncated(path, expected, bytes.length);
 	if (sizes.includes(0)) {
-		throw new AlthingError("data.empty", `Data file ${path} announces no records.`, { path });
+		throw new AlthingError("data.empty", `Data file ${path} has no records, according to its header.`, {
+			path,
+		});
 	}
 	return { sizes, values: bytes.subarray(headerBytes) };
 }
@@ -58,7 +60,7 @@ function readIdxFile(path: string, dimensions: number): { sizes: number[]; value
 function truncated(path: string, expectedBytes: number, actualBytes: number): AlthingError {
 	return new AlthingError(
 		"data.truncated",
-		`Data file ${path} should hold ${expectedBytes} bytes by its own header but holds ${actualBytes}. Copy it again.`,
+		`Data file ${path} should hold ${expectedBytes} bytes according to its header, but holds ${actualBytes}. Copy it again.`,
 		{ path, expectedBytes, actualBytes },
 	);
 }

@@ -1,4 +1,4 @@
-/** Counts records of one sort, and names the first of them to the local operator. */
+/** Counts the records that have some problem, and locates the first few for the local operator. */
 
 const NAMED_RECORDS = 3;
 

@@ -1,7 +1,6 @@
 /**
- * What a federation agrees on about a kind of data set, and how a site's records are brought
- * into that shape: only by public bounds, never by statistics of the records themselves
- * (a private mean or maximum would be a release nobody charged for).
+ * The dataset schema that a federation agrees on, and the preprocessing that it defines. Preprocessing uses
+ * only public bounds. A statistic of the records, such as a mean or maximum, would be an uncharged release.
  */
 
 import { z } from "zod";
@@ -24,10 +23,12 @@ export const labelSchema = z.discriminatedUnion("kind", [
 		classes: z
 			.array(publicText)
 			.min(2)
-			.refine((classes) => new Set(classes).size === classes.length, "classes must differ"),
+			.refine((classes) => new Set(classes).size === classes.length, "classes must be distinct"),
 		otherwise: publicText
 			.optional()
-			.describe("one of the classes: labels outside the list count as it; without this key they are refused"),
+			.describe(
+				"Class assigned to labels that are not in the list. Without this key, such labels are rejected.",
+			),
 	}),
 	z.strictObject({
 		kind: z.literal("number"),
@@ -39,7 +40,9 @@ export const labelSchema = z.discriminatedUnion("kind", [
 	z.strictObject({
 		kind: z
 			.literal("none")
-			.describe("features alone: another organization has the labels (vertical learning)"),
+			.describe(
+				"The dataset has only features. In vertical federated learning, another organization holds the labels.",
+			),
 	}),
 ]);
 
@@ -62,18 +65,20 @@ export const datasetSchemaShape = z
 			})
 			.optional()
 			.describe(
-				"column, or list of columns, that names each record, the same way at every organization; no feature, never part of a model",
+				"Column, or list of columns, that identifies each record consistently across organizations. A key is never a feature or part of a model.",
 			),
 		ignore: z
 			.array(normalizedText)
 			.min(1)
 			.optional()
-			.describe("columns that files may have and that nobody reads"),
+			.describe("Columns that a file may contain but that jobs do not use."),
 		columnOrder: z
 			.array(normalizedText)
 			.min(1)
 			.optional()
-			.describe("all columns of a file without a header, in order; by default the features, then the label"),
+			.describe(
+				"All columns of a file without a header, in order. The default is the features followed by the label.",
+			),
 		features: featuresSchema,
 	})
 	.superRefine(({ label, key, ignore = [], features }, { addIssue }) => {
@@ -90,7 +95,11 @@ export const datasetSchemaShape = z
 		const seen = new Set<string>();
 		for (const { name, path } of uses) {
 			if (seen.has(name))
-				addIssue({ code: "custom", path, message: `column "${name}" has another use already` });
+				addIssue({
+					code: "custom",
+					path,
+					message: `column "${name}" is already used elsewhere in the schema`,
+				});
 			seen.add(name);
 		}
 	});
@@ -103,14 +112,14 @@ export type DatasetSchema = z.infer<typeof datasetSchemaShape>;
  */
 export function placeWarning({ name, features }: DatasetSchema): string | undefined {
 	if (!("count" in features)) return undefined;
-	return `The description "${name}" takes columns by their place in the file: a site that has them in another order trains on the wrong ones, unnoticed. Name them instead of counting: features: { scale: ${features.scale}, columns: { NAME: { kind: number, bounds: [0, 100] }, ... } }. \`althing data describe FILE\` writes one.`;
+	return `Schema "${name}" matches columns by position, so an organization whose file has another column order silently trains on the wrong features. Name the columns instead: features: { scale: ${features.scale}, columns: { NAME: { kind: number, bounds: [0, 100] }, ... } }. \`althing data describe FILE\` generates such a schema.`;
 }
 
 /** @param row of the record, from 0 */
 function missingValue(row: number, column: string): AlthingError {
 	return new AlthingError(
 		"data.not_numeric",
-		`Record ${row + 1} has no value in column "${column}". Fill or remove the record, or agree on a public value for missing ones: \`missing\` in the column's description.`,
+		`Record ${row + 1} has no value in column "${column}". Fill or remove the record, or set a public replacement with \`missing\` in the schema.`,
 		{ record: row + 1, column },
 	);
 }
@@ -119,7 +128,7 @@ function missingValue(row: number, column: string): AlthingError {
 export function unknownLabel(row: number, description: string, classes: readonly string[]): AlthingError {
 	return new AlthingError(
 		"data.unknown_label",
-		`Record ${row + 1} has a label outside the public classes of "${description}": ${classes.join(", ")}. Correct the record or agree on a description with that class.`,
+		`Record ${row + 1} has a label outside the public classes of "${description}": ${classes.join(", ")}. Correct the record, or add the class to the schema.`,
 		{ record: row + 1 },
 	);
 }

@@ -1,6 +1,6 @@
 /**
- * One public data set cut unevenly among the pretended sites of a testnet. Not for real data:
- * the cut comes from a public seed, so that a testnet is the same on every run.
+ * Non-IID partition of a public dataset among the nodes of a testnet. It uses a public seed for
+ * reproducibility, and must not be used for real data.
  */
 import { AlthingError } from "../../crypto/error.ts";
 
@@ -38,7 +38,7 @@ export function dirichletPartitionForTestnets(request: {
 	) {
 		throw new AlthingError(
 			"data.bad_split",
-			`Cannot deal ${labels.length} records to ${sites} sites of at least ${leastRows} each with concentration ${concentration}.`,
+			`Cannot partition ${labels.length} records among ${sites} nodes with at least ${leastRows} each and concentration ${concentration}.`,
 		);
 	}
 	const random = seededRandomForTests(seed);

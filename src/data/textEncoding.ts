@@ -1,4 +1,4 @@
-/** Which encoding a text is in: people save files in what their system is used to. */
+/** Detects the character encoding of a text file. */
 import { isUtf8 } from "node:buffer";
 
 export type Encoding = "utf-8" | "utf-16le" | "utf-16be" | "windows-1252";

@@ -127,7 +127,7 @@ describe("a streamed data set", () => {
 		const { participants } = await fleet.node(2).untilJob(id, (job) => job.state === "rejected");
 		const refusals = participants.filter(({ decision }) => decision === "rejected");
 		expect(refusals.length).toBeGreaterThanOrEqual(1);
-		for (const { reason } of refusals) expect(reason).toContain("read in passes");
+		for (const { reason } of refusals) expect(reason).toContain("is streamed");
 		await expect(
 			fleet.node(0).call("query.release", {
 				dataset: SET,

@@ -1,4 +1,7 @@
-/** How good a trained model is: exactly and for free where the figures stay here, as a job where they leave. */
+/**
+ * Model evaluation. Local metrics are exact and free, because they stay on this node. Federated evaluation
+ * runs as a differentially private job.
+ */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
@@ -38,7 +41,7 @@ export class Evaluations implements EvaluationService {
 		if (caller.role === "auditor" && typeof request.by === "object") {
 			throw new AlthingError(
 				"rpc.forbidden",
-				"An auditor compares the groups that the data description lists: give the column's name alone, or ask a privacy officer.",
+				"Auditors can group only by the categories listed in the schema. Give just the column name, or ask a privacy officer.",
 			);
 		}
 		const { datasets, audit } = this.#parts;
@@ -87,7 +90,7 @@ export class Evaluations implements EvaluationService {
 		if (trainerOf(set) !== undefined) {
 			throw new AlthingError(
 				"evaluation.other_records",
-				`A trainer holds the records of ${set.name}, and the node cannot read them: measure the model there.`,
+				`Dataset ${set.name} is held by a trainer, so the node cannot read its records. Evaluate the model in the trainer.`,
 				{ dataset: set.name },
 			);
 		}

@@ -1,4 +1,7 @@
-/** What a forecast can rest on. Data scientists read forecasts, so all of it is public or was released. */
+/**
+ * Selects the basis of a utility forecast. Data scientists can read forecasts, so every input is public or
+ * already released.
+ */
 import { stat } from "node:fs/promises";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { SizedJob } from "../../../src/analysis/forecast/releasedResult.ts";
@@ -28,11 +31,10 @@ export async function basisOf(
 	if (ceiling !== undefined && hasClasses) return { kind: "ceiling", accuracy: ceiling };
 	const [shipped] = [...catalog].find(([, entry]) => isSameShape(entry.description, description)) ?? [];
 	if (shipped !== undefined) return { kind: "public_records", shipped };
-	if (!hasClasses)
-		return "a regression is forecast on public records alone: give a file of them (--stand-in)";
+	if (!hasClasses) return "forecasting a regression requires a file of public records (--stand-in)";
 	return (
 		(await earlierJob(job, jobs)) ??
-		"nothing public tells how hard the task is, and no job with this kind of model has released an accuracy on these records: give public records like them (--stand-in), or the accuracy that you expect without noise (--ceiling)"
+		"the difficulty of the task is unknown, because no job with this kind of model has released an accuracy on this dataset; provide similar public records (--stand-in) or the accuracy that you expect without noise (--ceiling)"
 	);
 }
 
@@ -61,8 +63,10 @@ export function basisText(basis: Basis): string {
 	if (basis.kind === "ceiling")
 		return `synthetic records, and a stated accuracy of ${basis.accuracy} without noise`;
 	if (basis.kind === "earlier_job")
-		return `synthetic records, and the accuracy released of job ${basis.id.slice(0, 12)}`;
-	return "path" in basis ? "a file that the operator gave as public" : `the shipped set ${basis.shipped}`;
+		return `synthetic records, and the accuracy released by job ${basis.id.slice(0, 12)}`;
+	return "path" in basis
+		? "a file that the operator declared public"
+		: `the bundled dataset ${basis.shipped}`;
 }
 
 /**
@@ -77,7 +81,7 @@ export async function requireStandIn(
 	if (caller.role !== "admin") {
 		throw new AlthingError(
 			"rpc.forbidden",
-			"Only the role admin names a file for the node to read: leave the stand-in out.",
+			"Only the admin role can make the node read a file. Omit the stand-in.",
 		);
 	}
 	const identity = (file: string) =>
@@ -90,7 +94,7 @@ export async function requireStandIn(
 		if ((await identity(dataset.path)) !== given) continue;
 		throw new AlthingError(
 			"policy.private_stand_in",
-			`${path} holds the records of data set ${dataset.name}. A forecast is not charged, so it needs public records.`,
+			`${path} holds the records of dataset ${dataset.name}. Forecasts are not charged to a privacy budget, so they require public records.`,
 			{ dataset: dataset.name },
 		);
 	}

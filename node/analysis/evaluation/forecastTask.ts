@@ -1,4 +1,4 @@
-/** The trials of one forecast, as plain data for a thread and back. It is handed no registered data set. */
+/** The simulation behind one utility forecast, as a worker task. It never receives a registered dataset. */
 import {
 	type Forecast,
 	forecastFromCeiling,

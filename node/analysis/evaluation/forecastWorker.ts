@@ -1,4 +1,4 @@
-/** The thread that simulates jobs for forecasts. */
+/** Worker thread that simulates jobs for utility forecasts. */
 import { serveTasks } from "../../workers/serveTasks.ts";
 import { type ForecastResult, type ForecastTask, performForecast } from "./forecastTask.ts";
 

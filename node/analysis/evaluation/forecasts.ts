@@ -1,6 +1,6 @@
 /**
- * Forecasts of how good a job's model will be, and how they turned out. One is kept under the hash of the job's
- * specification and looked up when the finished job is shown: proposing and running a job know nothing of it.
+ * Utility forecasts, and their comparison with the finished job. A forecast is stored under the hash of the
+ * job specification and looked up when the job is shown, so it has no effect on proposing or running the job.
  */
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
@@ -47,12 +47,12 @@ const keptSchema = z.strictObject({
 const LONGEST_SECONDS = 100;
 /** Ends of a simulation that are an answer to the caller, by their code. */
 const NO_FORECAST: Readonly<Record<string, string>> = {
-	"workers.timeout": `its trials take more than ${LONGEST_SECONDS} s here; \`althing analyze\` has no such limit`,
-	"workers.memory": "its trials take more memory than policy.maximumMemoryMiB",
+	"workers.timeout": `its trials take more than ${LONGEST_SECONDS} s on this node; use \`althing analyze\`, which has no time limit`,
+	"workers.memory": "its trials need more memory than policy.maximumMemoryMiB allows",
 	"learning.not_finite": "the model diverged in a trial: lower the learning rate",
-	"analysis.too_few_records": "there are too few records for so many organizations",
+	"analysis.too_few_records": "there are too few records for this many organizations",
 	"analysis.no_synthetic_records":
-		"no synthetic records can be made on which the job has that accuracy: give public ones (--stand-in)",
+		"the job does not reach that accuracy on any synthetic records: provide public records (--stand-in)",
 };
 
 /** Of its own, and started when first needed: trials must not hold up a job's rounds. */
@@ -83,7 +83,7 @@ export class Forecasts implements ForecastService {
 		if (key !== undefined) return { noForecast: `a job with ${key} is not simulated` };
 		if (request.standIn !== undefined) await requireStandIn(request.standIn, caller, datasets);
 		const job = this.#sized({ ...training, spec: simulatedJob(training.spec) }, request.records);
-		if (job === undefined) return { noForecast: "the number of records is not known: give it (--records)" };
+		if (job === undefined) return { noForecast: "the number of records is not known: set it with --records" };
 		const basis = await basisOf(job, request, jobs);
 		if (typeof basis === "string") return { noForecast: basis };
 		try {

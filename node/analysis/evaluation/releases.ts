@@ -1,4 +1,7 @@
-/** What jobs have released about a finished model: noised and paid for, so free to use again. */
+/**
+ * Collects the metrics that jobs have released about a finished model. Reusing them is post-processing and
+ * costs no budget.
+ */
 
 import { type ReleasePrecision, releasedResult } from "../../../src/analysis/forecast/releasedResult.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";

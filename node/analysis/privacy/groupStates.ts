@@ -1,4 +1,4 @@
-/** What a forecast needs of the accounts above data sets. */
+/** Extracts the state of group budget accounts for forecasts of budget exhaustion. */
 import type { Account } from "../../../src/privacy/budget/account.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";

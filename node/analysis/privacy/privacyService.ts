@@ -1,6 +1,6 @@
 /**
- * Planning and auditing for the admin RPC: figures from the ledger, the arithmetic on a worker
- * thread. Nothing here charges a budget; what-if questions leave no trace.
+ * Privacy planning and empirical auditing for the RPC API. Inputs come from the ledger, and a worker thread
+ * does the computation. Nothing here charges a budget.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { roundEvent } from "../../../src/privacy/accounting/calibration.ts";
@@ -232,7 +232,10 @@ export class Privacy implements PrivacyService {
 		const options = { signal, group: kind, timeoutMs: LONGEST_TASK_MS };
 		const result = await this.#pool.run({ kind, ...task } as never, options);
 		if (result.kind !== kind) {
-			throw new AlthingError("workers.protocol", `a worker answered ${result.kind} where ${kind} was asked`);
+			throw new AlthingError(
+				"workers.protocol",
+				`A worker returned a ${result.kind} result for a ${kind} task.`,
+			);
 		}
 		return result.value as PrivacyResults[Kind];
 	}
@@ -253,7 +256,7 @@ function isoTime(atMs: number): string {
 function notInMemory(name: string): AlthingError {
 	return new AlthingError(
 		"data.cannot_stream",
-		`data set ${name} is read in passes, and an audit needs its records in memory; add a part of it that fits as a data set of its own`,
+		`Dataset ${name} is streamed, and an audit requires its records in memory. Register a subset that fits in memory as a separate dataset.`,
 		{ name },
 	);
 }
@@ -261,7 +264,7 @@ function notInMemory(name: string): AlthingError {
 function heldBy(trainer: string, name: string): AlthingError {
 	return new AlthingError(
 		"data.cannot_stream",
-		`data set ${name} is held by trainer ${trainer}, and an audit needs its records here; \`althing trainer check ${trainer}\` tries whether its process clips each record by itself`,
+		`Dataset ${name} is held by trainer ${trainer}, and an audit requires records that the node can read. Run \`althing trainer check ${trainer}\` to test the trainer's per-record clipping.`,
 		{ name, trainer },
 	);
 }
@@ -269,7 +272,7 @@ function heldBy(trainer: string, name: string): AlthingError {
 function noDataset(name: string): AlthingError {
 	return new AlthingError(
 		"data.not_found",
-		`there is no data set named ${name}; \`althing data ls\` lists them`,
+		`There is no dataset named ${name}. List datasets with \`althing data ls\`.`,
 		{ name },
 	);
 }

@@ -1,4 +1,4 @@
-/** Planning tasks for a worker thread, and what comes back: plain data only. */
+/** Task and result types of the privacy worker. Both are plain data. */
 
 import type { TrainingAudit } from "../../../src/analysis/privacyAudit/trainingAudit.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";

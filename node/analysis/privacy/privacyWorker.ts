@@ -1,4 +1,4 @@
-/** The worker thread that plans and audits: compositions by the hundred, and whole trainings with canaries. */
+/** Worker thread for privacy accounting and canary audits, which are too slow for the main thread. */
 
 import { gradientCanaries, mislabelledCanaries } from "../../../src/analysis/privacyAudit/canaries.ts";
 import { auditTraining, claimOf } from "../../../src/analysis/privacyAudit/trainingAudit.ts";

@@ -1,4 +1,7 @@
-/** Questions to this organization's own records: planned, charged, then answered, in this order. */
+/**
+ * Differentially private queries on a local dataset. Each query is planned, then charged, and only then
+ * answered.
+ */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
@@ -189,7 +192,7 @@ function requireWithinPolicy(stated: Charged, event: QuestionCost["event"], limi
 	if (epsilon <= limit) return;
 	throw new AlthingError(
 		"policy.epsilon",
-		`The query costs epsilon ${epsilon} at delta ${delta}, and policy.maximumQueryEpsilon allows ${limit}. Ask with a smaller epsilon or more noise. Nothing was charged.`,
+		`The query costs epsilon ${epsilon} at delta ${delta}, and policy.maximumQueryEpsilon allows ${limit}. Use a smaller epsilon or more noise. Nothing was charged.`,
 		{ epsilon, maximumQueryEpsilon: limit },
 	);
 }

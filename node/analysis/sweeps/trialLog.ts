@@ -1,6 +1,6 @@
 /**
- * The finished trials of a folder, a line of JSON each, so that a sweep goes on where it was stopped. A line that is
- * torn or lost costs its trial once more, and nothing else: so the file is appended to, but never synced.
+ * JSON Lines log of finished trials, from which an interrupted sweep resumes. A torn or lost line only
+ * repeats its trial, so appends are not synced.
  */
 import { appendFileSync, readFileSync } from "node:fs";
 import { z } from "zod";

@@ -1,4 +1,4 @@
-/** Trials on many threads, none of them twice. */
+/** Runs trials on a pool of worker threads, skipping those already in the trial log. */
 import { createHash } from "node:crypto";
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";

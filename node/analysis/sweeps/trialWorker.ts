@@ -1,4 +1,4 @@
-/** A worker thread of a sweep: whole trainings, one after another, on records that all threads share. */
+/** Worker thread that runs a sweep's trials on records in shared memory. */
 import { workerData } from "node:worker_threads";
 import type { TrialResult } from "../../../src/analysis/sweeps/sweep.ts";
 import { TrialMeter, type TrialTask } from "../../../src/analysis/sweeps/trialMeter.ts";

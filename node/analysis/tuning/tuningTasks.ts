@@ -1,4 +1,4 @@
-/** Tuning for a worker thread, and what comes back: plain data only. */
+/** Task and result types of the tuning worker. Both are plain data. */
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { LocalData } from "../../../src/techniques/training/local/localData.ts";

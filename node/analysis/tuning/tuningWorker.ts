@@ -1,4 +1,4 @@
-/** The worker thread that plans and runs tuning: calibrations, and whole trainings one after another. */
+/** Worker thread that calibrates and runs differentially private hyperparameter tuning. */
 
 import { planTuning, rehearse, runTuning } from "../../../src/techniques/training/tuning.ts";
 import { serveTasks } from "../../workers/serveTasks.ts";

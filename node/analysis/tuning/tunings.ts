@@ -1,7 +1,7 @@
 /**
- * Tuning of a job's settings on this organization's own records: planned, charged, then run in the
- * background; the outcome is kept with the record of what was charged, so a restart loses at most
- * one that was still running, never its charge.
+ * Differentially private hyperparameter tuning on a local dataset. A tuning run is planned, charged, and then
+ * executed in the background. Its outcome is stored with the charge, so a restart can lose a run in progress
+ * but never its charge.
  */
 import { setTimeout } from "node:timers/promises";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
@@ -117,13 +117,13 @@ export class Tunings implements TuningService {
 	async show({ tuning: id }: { readonly tuning: string }): Promise<TuningView> {
 		const execution = await this.#options.store.mechanismExecutions.get(`${id}/${PARTITIONS[0]}`);
 		if (execution === undefined || execution.mechanism !== MECHANISM)
-			throw new AlthingError("tuning.not_found", `there is no tuning ${id}`, { tuning: id });
+			throw new AlthingError("tuning.not_found", `There is no tuning run ${id}.`, { tuning: id });
 		const { dataset, epsilon, delta, outcome, hiddenUntil } = execution.parameters as unknown as Recorded;
 		const common = { id, dataset, charged: { epsilon, delta } };
 		if (hiddenUntil !== undefined && Date.parse(hiddenUntil) > Date.now())
 			return { ...common, state: "running", toldAt: hiddenUntil };
 		if (outcome.state !== "running" || this.#running.has(id)) return { ...common, ...outcome };
-		const reason = "the node was stopped while it ran; what was charged stays charged";
+		const reason = "the node was stopped during the run; the budget charge is not refunded";
 		return { ...common, state: "failed", reason };
 	}
 
@@ -147,7 +147,7 @@ export class Tunings implements TuningService {
 		} catch (error) {
 			// Stopped while it waited: the outcome is on the disk, and told by its time.
 			if (!this.#stopping.signal.aborted)
-				log.error({ err: error }, "the outcome of a tuning could not be kept");
+				log.error({ err: error }, "could not store the outcome of a tuning run");
 		}
 	}
 

@@ -1,4 +1,4 @@
-/** Gives a dataset that has been read its budget account, and logs why. */
+/** Assigns a new dataset its budget account, and records the reason in the audit log. */
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { SplitRecords } from "../../budget/budgets.ts";
 import type { ReadDataset } from "../firstReading.ts";

@@ -1,6 +1,6 @@
 /**
- * What the columns of a file seem to hold, for whoever describes it. Kinds alone: bounds and lists of values become
- * public with a description, and must come from what is publicly known, never from the records.
+ * Infers the kind of each column of a file, for `althing data describe`. It never infers bounds or
+ * categories: a schema is public, so those must come from public knowledge and not from the records.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { ANY_NUMBER, codeOf } from "../../../src/data/features/cellCodes.ts";
@@ -66,7 +66,7 @@ export async function openUndescribed(
 	if (kind === "idx")
 		throw new AlthingError(
 			"data.no_columns",
-			`${path} holds images, whose pixels have no names: describe them by their number, features: { count: 784, bounds: [0, 255], scale: unit }.`,
+			`${path} holds images, which have no column names. Give the number of pixels in the schema instead: features: { count: 784, bounds: [0, 255], scale: unit }.`,
 			{ path },
 		);
 	return { ...(await openTable(location, { limits })), kind, format };

@@ -1,4 +1,4 @@
-/** Columns that number or name records, recognized by their header alone. */
+/** Recognizes row numbers and identifiers by the column name alone. */
 
 /** Unnamed columns as this node, pandas, readr and Arrow call them, and usual names of row numbers. */
 const ROW_NUMBER =

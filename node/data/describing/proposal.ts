@@ -1,4 +1,4 @@
-/** A data description as a file for people, with what is left for them to fill in. */
+/** Generates a schema template with placeholders for the user to fill in. */
 import { Document, isMap, isPair, isScalar, isSeq, visit } from "yaml";
 import { z } from "zod";
 import type { ColumnLook } from "./fileLook.ts";
@@ -39,15 +39,13 @@ export interface DescriptionChoice {
 	readonly columnOrder?: readonly string[] | undefined;
 }
 
-const ABOUT = ` A description of records, for all organizations that train on them: they need the same columns, in any order.
-
- Everybody in the federation reads it, and every model carries it. So fill in each ${FILL} from what is publicly known
- of the quantity, or from the form it was entered in, and never from the records: the largest value in a data set, or
- a rare category, belongs to a person.
-
- bounds   least and largest value that counts; others are moved to the nearer one
- values   all categories that have an input of their own; others share one
- missing  stands for an empty cell: a value, or ${MIDDLE} for the middle of the bounds; leave it out to refuse such records`;
+const ABOUT = ` Dataset schema. All participating organizations need these columns, in any order.
+ The schema is visible to every member and is included in every model. Replace each ${FILL} using public knowledge,
+ such as the form on which the data was entered. Never use the records: the largest value in a dataset, or a rare
+ category, can identify a person.
+   bounds   minimum and maximum; values outside them are clamped
+   values   the categories that get their own model input; all others share one
+   missing  the value used for an empty cell, or ${MIDDLE} for the midpoint of the bounds; omit it to reject such records`;
 
 /** The text of the file. */
 export function proposalText({ name, label, columns, columnOrder }: DescriptionChoice): string {
@@ -67,10 +65,10 @@ export function proposalText({ name, label, columns, columnOrder }: DescriptionC
 		...(columnOrder === undefined ? {} : { columnOrder }),
 	});
 	document.commentBefore = ABOUT;
-	comment(document, ["label", "column"], " what models learn to tell");
-	if (label.kind === "class") comment(document, ["label", "classes"], " as files write them: [no, yes]");
-	comment(document, ["ignore"], " no model sees these");
-	comment(document, ["columnOrder"], " the file has no header: rename a column both here and above");
+	comment(document, ["label", "column"], " the column to predict");
+	if (label.kind === "class") comment(document, ["label", "classes"], " as spelled in the files: [no, yes]");
+	comment(document, ["ignore"], " never used as model inputs");
+	comment(document, ["columnOrder"], " the file has no header: to rename a column, change it here and above");
 	visit(document, {
 		// One line for each column.
 		Pair: (_, { key, value }, path) => {

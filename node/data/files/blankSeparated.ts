@@ -1,4 +1,7 @@
-/** Text whose cells are separated by runs of blanks, as R's write.table and NumPy's savetxt write it. */
+/**
+ * Converts whitespace-separated text, as written by R's write.table and NumPy's savetxt, to tab-separated
+ * text.
+ */
 
 const [TAB, LINE_FEED, CARRIAGE_RETURN, SPACE, QUOTE, BACKSLASH] = [9, 10, 13, 32, 34, 92];
 

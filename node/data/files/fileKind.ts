@@ -1,4 +1,4 @@
-/** What a data file is, by its first bytes: its name says what somebody once meant it to be. */
+/** Detects the format of a data file from its first bytes. The file name is ignored. */
 import { open } from "node:fs/promises";
 import { createGunzip } from "node:zlib";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -82,14 +82,14 @@ async function unpackedStart(path: string, packed: Buffer): Promise<Buffer> {
 export function unreadable(path: string, why: string, cause?: unknown): AlthingError {
 	return new AlthingError(
 		"data.unreadable",
-		`Cannot read data file ${path} (${why}). Check that it exists, that the daemon's user may read it, and that it is whole.`,
+		`Cannot read data file ${path} (${why}). Check that it exists, is complete, and is readable by the daemon's user.`,
 		{ path },
 		cause === undefined ? {} : { cause },
 	);
 }
 
 export function brokenGzip(path: string, cause?: unknown): AlthingError {
-	return unreadable(path, "it starts like gzip but cannot be unpacked; it may be cut short", cause);
+	return unreadable(path, "it starts like gzip but cannot be decompressed; it may be cut short", cause);
 }
 
 export function empty(path: string): AlthingError {

@@ -1,4 +1,4 @@
-/** Where the header of a delimited text is, by its first rows. */
+/** Heuristics that locate the header among the first rows of a delimited text file. */
 
 import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
 import { caseless, normalText } from "../../../src/data/features/text.ts";

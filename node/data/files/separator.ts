@@ -1,4 +1,4 @@
-/** The separator of a delimited text, by its first rows. */
+/** Detects the separator of a delimited text file from its first rows. */
 import { withTabs } from "./blankSeparated.ts";
 import { commonWidth, isBlank, isComment, isNumberLike, knownNames, MAX_ROWS_ABOVE } from "./header.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Tells a quoted cell with line breaks from two stray quotes, such as a quotation mark in one note and an inch mark in
- * a later one. Both are valid RFC 4180, but between stray quotes every line is a record.
+ * Distinguishes a quoted cell with line breaks from two stray quotes, such as a quotation mark in one note
+ * and an inch mark in a later one. Both are valid RFC 4180, but between stray quotes every line is a record.
  */
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";

@@ -1,4 +1,7 @@
-/** The bytes of a delimited text as the engine reads them: unpacked, in UTF-8, with one separator between cells. */
+/**
+ * Streams a delimited text file in the form that DuckDB reads: decompressed, in UTF-8, with one separator
+ * between cells.
+ */
 import { createReadStream, createWriteStream, rmSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,11 +1,14 @@
-/** The refusals of a delimited text, by line number and never with a cell in them. */
+/** Errors for malformed delimited text. They cite line numbers and never quote a cell. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { lineTooLong } from "./limits.ts";
 import type { Fault } from "./textScan.ts";
 
 const FAULTS = {
-	cells: ["has another number of cells than the header", "have another number of cells than the header"],
-	quote: ["has text behind a closing quote", "have text behind a closing quote"],
+	cells: [
+		"has a different number of cells than the header",
+		"have a different number of cells than the header",
+	],
+	quote: ["has text after a closing quote", "have text after a closing quote"],
 	open: ["begins a quoted cell that is never closed", "begin quoted cells that are never closed"],
 } as const;
 

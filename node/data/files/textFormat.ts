@@ -1,7 +1,6 @@
 /**
- * How a delimited text is to be read: encoding, separator, where its header stands, how it writes numbers. People save
- * tables with whatever their spreadsheet makes of them. Looked at once, kept with the data set, and the same for
- * every reading after that.
+ * Detects the dialect of a delimited text file: encoding, separator, header position and number notation. The
+ * dialect is detected once and stored with the dataset, so that every later pass reads the file the same way.
  */
 import { z } from "zod";
 import { normalText } from "../../../src/data/features/text.ts";

@@ -1,4 +1,7 @@
-/** The layout of a delimited text, by its first rows: separator, header, row names and the names of its columns. */
+/**
+ * Infers the layout of a delimited text file from its first rows: separator, header, row names and column
+ * names.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { columnsNamed, headerlessNames, positionalName, statesOrder } from "../../../src/data/columnOrder.ts";
 import { caseless } from "../../../src/data/features/text.ts";

@@ -1,7 +1,7 @@
 /**
- * The structure of a delimited text, looked at byte by byte: where records end, how many cells they have, whether
- * every quote is closed. The reading engine passes over much of what is wrong (it drops cells that are too many, and
- * takes the rest of a file for one cell after a lone quote), so all of it is checked once before it reads.
+ * Byte-level validation of delimited text: record boundaries, cell counts and closing quotes. DuckDB
+ * tolerates many of these faults silently (it drops surplus cells, and reads the rest of a file as one cell
+ * after an unmatched quote), so every file is scanned once before DuckDB reads it.
  */
 import { MAX_LINE_BYTES } from "./limits.ts";
 

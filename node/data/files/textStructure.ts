@@ -1,4 +1,7 @@
-/** Passes over all bytes of a delimited text: its encoding, its faults, and the lines of its records. */
+/**
+ * Full scans of a delimited text file that determine its encoding, its faults and the line number of each
+ * record.
+ */
 import { isAscii, isUtf8 } from "node:buffer";
 import { type Encoding, withoutCutLetter } from "../../../src/data/textEncoding.ts";
 import { judgeSpans } from "./strayQuotes.ts";

@@ -1,4 +1,7 @@
-/** What the operator should know about how a delimited text was read. Line numbers and column names, never a cell. */
+/**
+ * Warnings for the operator about how a delimited text file was parsed. They cite line numbers and column
+ * names, never a cell.
+ */
 import type { TextFormat } from "./textFormat.ts";
 
 const NAMED_COLUMNS = 12;

@@ -1,4 +1,4 @@
-/** Exact counts of one column's cells. They stay with the operator, who has the file, until noise is added. */
+/** Exact histogram of one column. It stays in the operator's process until noise has been added. */
 
 import { categoryIndex } from "../../../src/data/features/categories.ts";
 import {

@@ -1,4 +1,7 @@
-/** Reads a file that has no schema: its header, its size, and exact counts of its cells. For the operator alone. */
+/**
+ * Reads a file that has no schema, for its header, size and exact histograms. The results are for the
+ * operator only.
+ */
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { decideFormats } from "../../../src/data/formats/decideFormats.ts";

@@ -1,4 +1,7 @@
-/** The releases of a measuring plan, and what follows from them for each column by post-processing. */
+/**
+ * Releases the noisy histograms of a measuring plan, and derives each column's bounds or categories by
+ * post-processing.
+ */
 import {
 	type Selection,
 	type SparseHistogram,

@@ -1,4 +1,7 @@
-/** A schema that says nothing about records: what the node keeps of a file that has a budget account but no dataset. */
+/**
+ * A placeholder schema that reveals only the header. The node stores it for a file that has a budget account
+ * but is not registered yet.
+ */
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 
 /**

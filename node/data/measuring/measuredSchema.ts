@@ -1,4 +1,7 @@
-/** A dataset's schema from the operator's declarations and the findings of a measurement. It reads no record. */
+/**
+ * Builds a schema from the operator's declarations and the differentially private findings. It reads no
+ * record.
+ */
 
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";

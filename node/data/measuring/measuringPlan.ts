@@ -1,6 +1,6 @@
 /**
- * Which histograms are released to find a file's schema, and with how much noise. A function of public inputs alone:
- * the header, the operator's declarations, the privacy parameters and the file's rounded size.
+ * Plans the noisy histograms from which `althing train` infers a schema. The plan depends only on public
+ * inputs: the header, the operator's declarations, the privacy parameters and the file's rounded size.
  */
 import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
 import { sigmaFor } from "../../../src/privacy/integerNoise.ts";

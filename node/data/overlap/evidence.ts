@@ -1,4 +1,7 @@
-/** Statistical tests that tell shared records from rows that two independent tables have in common by chance. */
+/**
+ * Statistical tests that distinguish shared records from rows that two independent tables have in common by
+ * chance.
+ */
 
 /** How many rows have each key, a key being the digest of some columns of a row. */
 export type Tally = ReadonlyMap<number, number>;

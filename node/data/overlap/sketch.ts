@@ -1,6 +1,6 @@
 /**
- * Keyed sketch of a table's records: a bottom-k sample of its distinct rows, and one of each column's values.
- * It is made from the cells as the source has them, so no schema, file format or row order changes it.
+ * Keyed sketch of a table: a bottom-k sample of its distinct rows, and one of each column's values. It is
+ * computed from the source's raw cells, so it does not depend on the schema, file format or row order.
  */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";

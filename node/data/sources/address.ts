@@ -1,4 +1,4 @@
-/** Addresses of records that are not in a file of this machine. */
+/** Parses the addresses of remote sources: Postgres tables, and Parquet files over HTTPS or S3. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PostgresTable } from "./postgres/postgresConnection.ts";
 import type { RemoteFile } from "./remoteSource.ts";
@@ -32,7 +32,7 @@ export function parseAddress(
 		case "s3":
 			return { kind: "remote", ...remoteFile(urlOf(text), scheme, options) };
 		default:
-			throw refuse(`records are read from postgres://, https:// and s3://, not from ${scheme ?? "this"}://`);
+			throw refuse(`the scheme must be postgres://, https:// or s3://, not ${scheme ?? "this"}://`);
 	}
 }
 
@@ -41,36 +41,36 @@ function urlOf(text: string): URL {
 	const url = new URL(text);
 	// It would be kept, shown and logged with the address.
 	if (url.username !== "" || url.password !== "")
-		throw refuse(
-			"a user or password does not belong into an address: put it into a file and name that with --credentials",
-		);
-	if (url.search !== "" || url.hash !== "") throw refuse("it must end with its path, without ? and #");
+		throw refuse("it must not contain a user or password; put them in a file and pass it with --credentials");
+	if (url.search !== "" || url.hash !== "") throw refuse("it must end with its path, without ? or #");
 	return url;
 }
 
 function postgresTable(url: URL, { table, credentials }: AddressOptions): PostgresTable {
 	const database = decodeURIComponent(url.pathname.slice(1));
 	if (url.hostname === "" || database === "" || database.includes("/"))
-		throw refuse("host and database are needed: postgres://HOST[:PORT]/DATABASE");
+		throw refuse("it requires a host and a database, as in postgres://HOST[:PORT]/DATABASE");
 	if (table === undefined || credentials === undefined)
-		throw refuse("--table [SCHEMA.]TABLE and --credentials FILE are needed for a Postgres table");
+		throw refuse("a Postgres source requires --table [SCHEMA.]TABLE and --credentials FILE");
 	const parts = table.split(".");
 	const [name = "", schema = "public"] = parts.toReversed();
-	if (parts.length > 2 || name === "" || schema === "") throw refuse("--table is [SCHEMA.]TABLE");
+	if (parts.length > 2 || name === "" || schema === "")
+		throw refuse("--table must have the form [SCHEMA.]TABLE");
 	const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
 	const port = url.port === "" ? POSTGRES_PORT : Number(url.port);
 	return { host, port, database, schema, table: name, credentialsFile: credentials };
 }
 
 function remoteFile(url: URL, scheme: "https" | "s3", { table, credentials }: AddressOptions): RemoteFile {
-	if (table !== undefined) throw refuse("--table belongs to a Postgres database");
-	if (credentials !== undefined && scheme !== "s3") throw refuse("--credentials belongs to Postgres and S3");
+	if (table !== undefined) throw refuse("--table applies only to Postgres");
+	if (credentials !== undefined && scheme !== "s3")
+		throw refuse("--credentials applies only to Postgres and S3");
 	// Wildcards would let the owner of the bucket decide what is read.
 	if (!/\.parquet$/i.test(url.pathname) || /[*?[\]{}]/.test(decodeURIComponent(url.pathname)))
-		throw refuse("one Parquet file is read, whose name ends in .parquet");
+		throw refuse("it must name one Parquet file, ending in .parquet");
 	return { url: url.href, ...(credentials === undefined ? {} : { credentialsFile: credentials }) };
 }
 
 function refuse(why: string): AlthingError {
-	return new AlthingError("data.bad_address", `The address of the records cannot be used: ${why}.`);
+	return new AlthingError("data.bad_address", `The dataset's address is not valid: ${why}.`);
 }

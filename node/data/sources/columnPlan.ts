@@ -1,3 +1,6 @@
+/**
+ * Plans the SQL expressions and decoders of one pass, so that each column is fetched from DuckDB only once.
+ */
 import type { CellCode, ReadColumn } from "../../../src/data/features/cellCodes.ts";
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { COMPOSED, canonicalNumber, canonicalText, shortenedSql } from "../files/canonicalCell.ts";

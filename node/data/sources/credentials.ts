@@ -1,4 +1,7 @@
-/** Credentials of a source of records: a file that nobody but the node's user may read, never an argument. */
+/**
+ * Reads the credentials of a data source from a file that only the node's user can read. They are never
+ * passed as arguments.
+ */
 import { readFile } from "node:fs/promises";
 import { parse } from "yaml";
 import { z } from "zod";
@@ -52,6 +55,7 @@ export async function readCredentials<Schema extends z.ZodType>(
 	const parsed = schema.safeParse(content);
 	if (parsed.success) return parsed.data;
 	const issue = parsed.error.issues[0];
-	const where = issue?.path.join(".") || (issue?.code === "unrecognized_keys" ? "an unknown key" : "its top");
-	throw refuse(`is not valid at ${where}; docs/data.md has its keys`);
+	const where =
+		issue?.path.join(".") || (issue?.code === "unrecognized_keys" ? "an unknown key" : "the top level");
+	throw refuse(`is not valid at ${where}; see docs/how-to/prepare-data.md for its keys`);
 }

@@ -1,4 +1,4 @@
-/** Passes over a file of this machine. */
+/** Opens a local file as a record source. */
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { fileKind } from "../files/fileKind.ts";

@@ -1,4 +1,4 @@
-/** Images in the IDX format, whose labels lie beside them, as a source of records: small enough to be read whole. */
+/** Opens a pair of IDX image and label files as a record source. Both are read into memory. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnChunk, RecordSource } from "../../../src/data/columns.ts";
 import { requireFeatureCount } from "../../../src/data/features/sourceColumns.ts";
@@ -18,7 +18,7 @@ export function openIdx(path: string, description: DatasetSchema): RecordSource 
 	if (labelsPath === path)
 		throw new AlthingError(
 			"data.wrong_format",
-			`Data file ${path} holds images or labels in the IDX format. Add the file of images, named ...-images-idx3-ubyte, with its labels beside it, named ...-labels-idx1-ubyte.`,
+			`Data file ${path} is in the IDX format. Add the image file, named ...-images-idx3-ubyte, and put the label file, named ...-labels-idx1-ubyte, in the same folder.`,
 			{ path },
 		);
 	const { features, labels, labelNames, columns, rows } = readIdx(path, labelsPath);

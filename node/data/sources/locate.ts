@@ -1,4 +1,4 @@
-/** What an operator names as the place of a data set's records. */
+/** Resolves the path or address given by the operator to a dataset location. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type AddressOptions, isAddress, parseAddress } from "./address.ts";
 import type { StreamedLocation, UnreadFile } from "./location.ts";
@@ -20,7 +20,7 @@ export function locate(place: NamedPlace): StreamedLocation | UnreadFile {
 	if ((table ?? credentials) !== undefined)
 		throw new AlthingError(
 			"data.bad_address",
-			`--table and --credentials belong to an address such as postgres://HOST/DATABASE; ${path} is a file`,
+			`${path} is a file. --table and --credentials apply only to an address such as postgres://HOST/DATABASE.`,
 		);
 	return { kind: "file", path, sheet, ...(decimal === undefined ? {} : { decimal: DECIMALS[decimal] }) };
 }

@@ -1,4 +1,4 @@
-/** Where a data set's records lie, as it is registered, and opening them. */
+/** The stored location of a dataset, and the check that a file has not changed since registration. */
 import { stat } from "node:fs/promises";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -84,11 +84,9 @@ export async function recognized(
 ): Promise<FileLocation> {
 	const { kind, gzip } = await fileKind(path);
 	if (name !== undefined && kind !== "zip")
-		throw new AlthingError(
-			"data.choose_sheet",
-			`Data file ${path} is no Excel workbook. Leave out --sheet.`,
-			{ path },
-		);
+		throw new AlthingError("data.choose_sheet", `Data file ${path} is not an Excel workbook. Omit --sheet.`, {
+			path,
+		});
 	const file = { path, ...(await stampOf(path)) };
 	if (kind === "json") return { kind, ...file, records: await countJsonRecords({ path, gzip }) };
 	if (kind === "parquet" || kind === "idx") return { kind, ...file };

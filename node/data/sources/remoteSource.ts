@@ -1,7 +1,6 @@
 /**
- * Passes over a Parquet file behind https:// or s3://, where this site's configuration allows it, by
- * the engine's own extension. The node never fetches the extension: the site installs it where the
- * configuration says.
+ * Streams a Parquet file from https:// or s3:// with DuckDB's httpfs extension, if the node's configuration
+ * allows it. The operator installs the extension. The node never downloads it.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
@@ -41,7 +40,7 @@ export async function openRemote(
 	if (remote === undefined)
 		throw new AlthingError(
 			"data.remote_not_allowed",
-			`${url} is not on this machine, and this node's configuration reads nothing remote. Its operator may allow it: data.streaming.remote.`,
+			`${url} is a remote file, and this node does not allow remote sources. The operator can enable them with data.streaming.remote.`,
 			{ url },
 		);
 	const secret = credentialsFile === undefined ? [] : [await secretOf(credentialsFile, url)];

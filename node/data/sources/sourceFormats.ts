@@ -1,4 +1,7 @@
-/** The formats of a source's described columns, decided once and stored with its location. */
+/**
+ * Detects the number and date formats of a source's columns. They are stored with the location and used by
+ * every later pass.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { chunksUntil } from "../../../src/data/batches/streamedPass.ts";
 import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
@@ -78,7 +81,7 @@ async function requireOneMark(source: string, texts: SourceTexts, formats: Decid
 		if (decimal === "comma" && (await texts.hasTypedFractions?.(place)))
 			throw new AlthingError(
 				"data.ambiguous_numbers",
-				`${source}: column "${column}" is read with a decimal comma, but has JSON numbers with a decimal point. Write all its cells in one way.`,
+				`${source}: column "${column}" is read with a decimal comma, but has JSON numbers with a decimal point. Write all its cells in one format.`,
 				{ column },
 			);
 	}

@@ -1,4 +1,7 @@
-/** Passes over one table that the locked engine reads: codes of the described columns, and every column as it stands. */
+/**
+ * A record source backed by a DuckDB table. It yields the codes of the schema's columns and, on request, the
+ * raw and canonical codes of all columns.
+ */
 
 import bindings, { type DataChunk } from "@duckdb/node-bindings";
 import type { ColumnChunk, RecordSource, SourcePart, SourceTexts } from "../../../src/data/columns.ts";

@@ -1,4 +1,4 @@
-/** Records that a job reads in passes. */
+/** Runs a job's passes over a streamed dataset. */
 
 import { type PassRequest, type PassResult, passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";

@@ -1,7 +1,6 @@
 /**
- * One job's rounds over records that do not fit in memory, in a thread of its own.
- *
- * Sampled batches are drawn for many rounds in one pass (plannedRounds.ts). Local epochs take a pass each.
+ * Feeds one job's training rounds from a streamed dataset, on a dedicated thread. One pass draws the sampled
+ * batches of many rounds (plannedRounds.ts). Each local epoch makes its own pass.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";

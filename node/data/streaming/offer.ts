@@ -1,4 +1,7 @@
-/** What a set that is read in passes can do for a job, before the job is accepted. */
+/**
+ * Admission check for jobs on a streamed dataset: the memory that they need, and whether they can be streamed
+ * at all.
+ */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
@@ -34,18 +37,18 @@ export function streamOffer(
 			if (isNoPasses(passes))
 				return new AlthingError(
 					"data.cannot_stream",
-					`data set ${name} is read in passes here, and ${passes.because}`,
+					`dataset ${name} is streamed on this node, and ${passes.because}`,
 				);
 			if (!isRoundPasses(passes)) return undefined;
 			const { spec, plan } = passes;
 			if (plan.report !== undefined)
 				return new AlthingError(
 					"data.cannot_stream",
-					`data set ${name} is read in passes here, and the job's selection goes by losses of records in memory`,
+					`dataset ${name} is streamed on this node, and the job's client selection needs losses of records in memory`,
 				);
 			const how = streamedWork(spec, plan.localSteps);
 			if (typeof how === "string")
-				return new AlthingError("data.cannot_stream", `data set ${name} is read in passes here: ${how}`);
+				return new AlthingError("data.cannot_stream", `dataset ${name} is streamed on this node: ${how}`);
 			try {
 				const { rounds } = spec.training;
 				const here = { features: inputCount(description), trainingRows, memoryMiB: batchMemoryMiB };

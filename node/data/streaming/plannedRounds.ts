@@ -1,10 +1,8 @@
 /**
- * The batches of a job's rounds, drawn from records that do not fit in memory.
- *
- * A pass collects the batches of as many rounds as half of the memory holds; the next pass begins as
- * soon as one ends and collects into the other half, so that only the first round waits for a pass.
- * Batches are taken once, for the round they were drawn for; those of rounds that this site missed are
- * discarded, and a round that is asked for again is drawn afresh.
+ * Draws the batches of upcoming rounds from a streamed dataset, with double buffering.
+ * Each pass fills half of the batch memory, and the next pass fills the other half in the background, so only
+ * the first round waits. A batch is used once, for the round that it was drawn for. Batches of missed rounds
+ * are discarded, and a repeated round is drawn again.
  */
 import type { PlannedBatches, Rows } from "../../../src/data/batches/plannedBatches.ts";
 import type { StepSampling } from "../../../src/data/batches/streamedPass.ts";

@@ -1,4 +1,4 @@
-/** Tasks of the threads that read records, and what comes back: plain data only. */
+/** Task and result types of the streaming worker. Both are plain data. */
 
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";

@@ -1,6 +1,6 @@
 /**
- * A thread that streams records. It is never terminated: the reading engine's native calls would take
- * the whole process with them. It is asked to end, gives up its passes at the next chunk, and leaves by itself.
+ * Handle of a streaming worker thread. The thread is never terminated, because interrupting DuckDB's native
+ * calls would crash the process. On request it abandons its passes at the next chunk and exits.
  */
 import { Worker } from "node:worker_threads";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -83,7 +83,7 @@ export class StreamThread {
 function crashed(how: string, cause?: unknown): AlthingError {
 	return new AlthingError(
 		"workers.crashed",
-		`The thread that streams records has ended: ${how}. Another one takes its place.`,
+		`The streaming thread has ended: ${how}. A new thread will replace it.`,
 		{},
 		{ cause },
 	);

@@ -1,4 +1,4 @@
-/** The thread that reads one data set for one job, one question or one registration. */
+/** Worker thread that reads a dataset for one job, query or registration. */
 
 import { chunksUntil } from "../../../src/data/batches/streamedPass.ts";
 import { collectParts, collectRecords } from "../../../src/data/collect.ts";

@@ -1,6 +1,6 @@
 /**
- * Data sets being read: a thread for each job, question and registration under way. Passes take minutes
- * to hours, so nothing else waits behind them.
+ * Runs passes over datasets, with one thread for each job, query and registration. A pass can take hours, so
+ * no task queues behind another.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
@@ -181,7 +181,7 @@ function answer<Kind extends StreamResult["kind"]>(
 	if (result.kind !== kind)
 		throw new AlthingError(
 			"workers.protocol",
-			`a stream answered ${result.kind} where ${kind} was asked for`,
+			`A streaming thread returned a ${result.kind} result where ${kind} was expected.`,
 		);
 	return result as Extract<StreamResult, { kind: Kind }>;
 }

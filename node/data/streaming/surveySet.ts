@@ -1,4 +1,7 @@
-/** The first reading of a data set: what the file is, whether every record can be used, and how many there are. */
+/**
+ * The registration pass over a dataset. It detects the format, validates every record and counts the
+ * train/test split.
+ */
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -102,7 +105,7 @@ function requireRecords(
 	description: DatasetSchema,
 ): void {
 	if (summary.rows === 0)
-		throw new AlthingError("data.empty", `${name} has no records. Point the data set at one that has.`, {
+		throw new AlthingError("data.empty", `${name} has no records. Register a source that has at least one.`, {
 			source: name,
 		});
 	const problem = unusable(name, summary, description);

@@ -1,4 +1,4 @@
-/** Synthetic records whose classes are as easy to tell apart as one wishes. */
+/** Generates synthetic records with adjustable class separation. */
 import type { Dataset } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";

@@ -1,6 +1,6 @@
 /**
- * How good a job's model is going to be, from trials on records that stand in for the real ones. Nothing here sees a
- * private record: the inputs are the job, public sizes, public records and results that were released.
+ * Forecasts a job's utility by simulating it on stand-in records. No private record is read: the inputs are
+ * the job, public sizes, public records and released results.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
@@ -107,7 +107,7 @@ async function asHard(job: SizedJob, accuracy: Estimated, trainingRecords: numbe
 	if (best >= accuracy.interval[0]) return separated(separation);
 	throw new AlthingError(
 		"analysis.no_synthetic_records",
-		"The job reaches this accuracy on no synthetic records: forecast on public ones.",
+		"The job does not reach this accuracy on any synthetic records. Forecast on public records instead.",
 	);
 }
 

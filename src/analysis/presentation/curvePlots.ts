@@ -1,4 +1,4 @@
-/** Score over epsilon: one job's frontier, or several jobs side by side. */
+/** Plots score against epsilon, for one job's Pareto frontier or for several jobs. */
 import { bottomAxis, leftAxis } from "../../charts/axes.ts";
 import { INK, MUTED, SERIES, SHADE } from "../../charts/colors.ts";
 import { linearScale, logarithmicScale, numberTicks, type Scale } from "../../charts/scales.ts";

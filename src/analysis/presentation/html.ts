@@ -1,4 +1,4 @@
-/** A sweep's report as one page that loads nothing and runs nothing. */
+/** Renders a sweep report as a self-contained HTML page without scripts. */
 import { GRID, INK, MUTED, SERIES, SHADE } from "../../charts/colors.ts";
 import { type Attributes, element, escapeXml } from "../../charts/svg.ts";
 import type { Conditions, Report, Table } from "./report.ts";
@@ -38,17 +38,19 @@ export function htmlOf({ title, conditions, findings, svg = "", tables, method }
 function conditionsText(conditions: Conditions): string[] {
 	const { jobs, group } = conditions;
 	return [
-		`Each trial trains with the nodes' own code on ${sourceText(conditions)}, dealt evenly to the sites, and is tested on other records.`,
+		`Each trial runs the node's training code on ${sourceText(conditions)}, divided evenly among the participants, and is tested on separate records.`,
 		...jobs.map(({ name, model, delta, who, space }) => {
 			const sites =
 				who.participants === 1
 					? "one organization"
-					: `${who.participants} sites, with noise sized for ${who.minimumSurvivors} survivors and ${who.corruption} corrupt`;
-			return `${name}: ${model.replaceAll("_", " ")} at ${sites}; delta ${delta.toExponential()}. Swept: ${spaceText(space)}.`;
+					: `${who.participants} participants, with noise sized for ${who.minimumSurvivors} survivors and ${who.corruption} corrupt`;
+			return `${name}: ${model.replaceAll("_", " ")} with ${sites}; delta ${delta.toExponential()}. Swept: ${spaceText(space)}.`;
 		}),
 		...(group === undefined
 			? []
-			: [`The group gap is between the best and the worst group of "${group}", in accuracy or mean error.`]),
+			: [
+					`The group gap is the difference in accuracy or mean error between the best and the worst group of "${group}".`,
+				]),
 	];
 }
 

@@ -1,4 +1,4 @@
-/** What the plots of sweeps have in common. Lengths are pixels. */
+/** SVG elements shared by the sweep plots. Lengths are in pixels. */
 import { MUTED } from "../../charts/colors.ts";
 import type { Interval } from "../../charts/scales.ts";
 import { type Attributes, element, svgDocument, text, textWidthPx } from "../../charts/svg.ts";

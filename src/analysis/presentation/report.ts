@@ -1,4 +1,4 @@
-/** What a sweep found, in the one form from which the terminal's text, HTML and CSV are made. */
+/** The format-independent sweep report, from which terminal text, HTML and CSV are rendered. */
 import type { Participation } from "../../jobs/participation.ts";
 import type { Space } from "../sweeps/space.ts";
 import type { Score } from "../sweeps/sweep.ts";

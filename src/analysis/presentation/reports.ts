@@ -1,4 +1,4 @@
-/** The report of each kind of sweep. */
+/** Builds the report for each kind of sweep. */
 import type { Curve } from "../sweeps/curve.ts";
 import type { Pareto } from "../sweeps/pareto.ts";
 import type { Sensitivity } from "../sweeps/sensitivity.ts";
@@ -12,7 +12,7 @@ import { asDetail, columnsFor, type Listing, measureTables, rowsOf, settingsTabl
 import { meanText, NAMES, percentText, valueText } from "./wording.ts";
 
 const DISTANCE_METHOD =
-	"The model without privacy is tuned with the same effort and trained on the same seeds. Disagreement is the share of test records that the two put in different classes. Output distance is the mean total-variation distance of their probabilities, or the mean difference of their values.";
+	"The model without privacy is tuned with the same effort and trained on the same seeds. Disagreement is the fraction of test records that the two models classify differently. Output distance is the mean total variation distance between their predicted probabilities, or the mean difference between their predicted values.";
 
 export function paretoReport(conditions: Conditions, pareto: Pareto): Report {
 	const { best, asWritten, withoutPrivacy, frontier, knee } = pareto;
@@ -29,7 +29,7 @@ export function paretoReport(conditions: Conditions, pareto: Pareto): Report {
 		(scores) => meanOf(scores).toFixed(3),
 	);
 	return {
-		title: `What privacy costs ${conditions.jobs[0]!.name}`,
+		title: `Privacy-utility trade-off of ${conditions.jobs[0]!.name}`,
 		conditions,
 		findings: [
 			knee === undefined
@@ -46,7 +46,7 @@ export function paretoReport(conditions: Conditions, pareto: Pareto): Report {
 		],
 		method: [
 			`${searchMethod(withoutPrivacy)} The winners averaged ${searched} in the search, and ${fresh} afterwards.`,
-			"The knee lies highest above the frontier's chord, over log epsilon. It depends on the range of epsilons, and does not say which epsilon is private enough.",
+			"The knee is the point farthest above the frontier's chord, over log epsilon. It depends on the range of epsilons, and does not indicate which epsilon is private enough.",
 			DISTANCE_METHOD,
 		],
 		rows: [tuned, written].flatMap(rowsOf),
@@ -67,7 +67,7 @@ export function benchmarkReport(conditions: Conditions, curves: readonly Curve[]
 			const where = epsilon === undefined ? "Without privacy" : `At epsilon ${valueText(epsilon)}`;
 			return lead.interval![0] > 0
 				? `${where}, ${first[0]} leads by ${meanText(lead)} in ${NAMES[conditions.score]}.`
-				: `${where}, these seeds do not tell ${first[0]} from ${second[0]}.`;
+				: `${where}, the difference between ${first[0]} and ${second[0]} is not significant on these seeds.`;
 		},
 	);
 	return {
@@ -94,12 +94,12 @@ export function sensitivityReport(conditions: Conditions, found: Sensitivity): R
 		shareText(one.total),
 	]);
 	return {
-		title: `What decides the ${score} of ${conditions.jobs[0]!.name}`,
+		title: `Sensitivity analysis of the ${score} of ${conditions.jobs[0]!.name}`,
 		conditions,
 		findings: [
 			total.interval[0] > 0
 				? `The largest total effect is that of ${NAMES[parameter]}: ${shareText(total)} of the variance.`
-				: "No parameter clearly has the largest effect. Take more samples, or wider ranges.",
+				: "No parameter clearly has the largest effect. Use more samples or wider ranges.",
 			`Over these ranges, ${score} has mean ${mean.toFixed(3)} and standard deviation ${standardDeviation.toFixed(3)}.`,
 		],
 		svg: sensitivityPlot(conditions, found),
@@ -111,8 +111,8 @@ export function sensitivityReport(conditions: Conditions, found: Sensitivity): R
 			},
 		],
 		method: [
-			"The first-order index is the share of the variance that a parameter explains alone. The total adds its interactions, so totals can sum to more than 100 %. Unexplained is the chance of the split, the samples and the noise, and whatever the fit misses.",
-			"The indices come from orthonormal polynomials fitted to the trials, the intervals from a bootstrap. Ranges are sampled evenly on a logarithmic scale, and the shares hold for these ranges alone.",
+			"The first-order index is the share of the variance that a parameter explains on its own. The total index adds its interactions, so totals can sum to more than 100 %. The unexplained share is due to the random split, sampling, noise and fitting error.",
+			"The indices come from a polynomial chaos expansion fitted to the trials, and the intervals from a bootstrap. Ranges are sampled uniformly on a logarithmic scale, and the shares apply only to these ranges.",
 		],
 		rows: [
 			...parameters.map((one) => ({
@@ -135,7 +135,7 @@ export function tuningReport(
 		entries: [["tuned", tuned], ...(asWritten === undefined ? [] : [["as written", asWritten] as const])],
 	};
 	const verdict = isConfirmed
-		? `That is the least epsilon found to reach ${target.score}.`
+		? `That is the smallest epsilon found to reach ${target.score}.`
 		: `That misses the target of ${target.score}, which it met in the search. Tune again with more seeds.`;
 	return {
 		title: `Tuning ${conditions.jobs[0]!.name}`,
@@ -153,14 +153,16 @@ export function tuningReport(
 }
 
 function searchMethod({ score }: Estimate): string {
-	return `Settings are chosen by successive halving. The best of many noisy scores is too good, so each winner is trained again on ${score.seeds} fresh seeds, and the tables show only those. A figure is their mean, with Student's 95 % interval. It covers the split, the samples and the noise, but not other records.`;
+	return `Settings are chosen by successive halving. The best of many noisy scores is biased upward, so each winner is trained again on ${score.seeds} fresh seeds, and the tables show only those runs. Each value is their mean, with a 95 % Student's t interval. The interval covers the split, sampling and noise, but not the choice of dataset.`;
 }
 
 function mishaps({ entries }: Listing, curves: readonly Curve[]): string[] {
 	const diverged = entries.reduce((sum, [, { divergedTrials }]) => sum + divergedTrials, 0);
 	const refused = curves.flatMap((curve) => curve.refused);
 	return [
-		...(diverged === 0 ? [] : [`${diverged} of the reported trials diverged, and count as guessing.`]),
+		...(diverged === 0
+			? []
+			: [`${diverged} of the reported trials diverged, and are scored as random guessing.`]),
 		...(refused.length === 0
 			? []
 			: [

@@ -1,4 +1,4 @@
-/** Sobol indices as bars, and below them the direction in which each parameter works. */
+/** Plots Sobol indices as bars, with each parameter's main effect below them. */
 import { bottomAxis, leftAxis } from "../../charts/axes.ts";
 import { INK, SERIES, SHADE } from "../../charts/colors.ts";
 import { linearScale, logarithmicScale, numberTicks } from "../../charts/scales.ts";

@@ -1,4 +1,4 @@
-/** Estimates as tables for people, and as rows for programs. */
+/** Formats sweep estimates as display tables and as CSV rows. */
 import { PARAMETERS } from "../sweeps/setting.ts";
 import { DISTANCES, type Estimate, type Measure, QUALITIES, type Score } from "../sweeps/sweep.ts";
 import type { Report, Table } from "./report.ts";

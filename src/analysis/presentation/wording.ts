@@ -1,4 +1,4 @@
-/** Names and figures of sweeps, for people. */
+/** Display names and number formatting for sweep reports. */
 import type { OverSeeds } from "../../learning/measures/seeds.ts";
 import type { Parameter } from "../sweeps/setting.ts";
 import { parametersOf, type Space } from "../sweeps/space.ts";
@@ -70,13 +70,13 @@ export function caveatsOf({
 	const caveats: string[] = [];
 	if (source.kind === "synthetic")
 		caveats.push(
-			`The records are made up, for a best score of ${source.ceiling}. They show trends; real records may score quite differently.`,
+			`The records are synthetic, with a best achievable score of ${source.ceiling}. They show trends, and real records may score very differently.`,
 		);
 	if (source.kind === "public")
-		caveats.push(`${source.name} was declared public. Nothing in these results protects its records.`);
+		caveats.push(`${source.name} was declared public. These results do not protect its records.`);
 	if (trainingRecords < intendedRecords)
 		caveats.push(
-			`The job is for ${intendedRecords} training records, and there were only ${trainingRecords}. Noise will cost it less than here.`,
+			`The job is for ${intendedRecords} training records, but only ${trainingRecords} were available. Noise will affect the real job less.`,
 		);
 	return caveats;
 }

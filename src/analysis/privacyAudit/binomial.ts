@@ -1,9 +1,7 @@
 /**
- * Tails of the binomial distribution with relative accuracy, however small: what every
- * confidence bound of an audit rests on.
- *
- * The success probability is given by its log-odds, log(p / (1 - p)), so that p and 1 - p are
- * both accurate near their ends.
+ * Binomial tail probabilities with small relative error, on which the audit's confidence bounds rest.
+ * The success probability is passed as its log-odds, log(p / (1 - p)), so that both p and 1 - p stay accurate
+ * near 0 and 1.
  */
 
 const HALF_LOG_TAU = 0.5 * Math.log(2 * Math.PI);

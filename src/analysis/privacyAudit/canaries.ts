@@ -1,6 +1,6 @@
 /**
- * Records that exist to be found: the auditor flips a coin for each, trains with those that came
- * up heads through the very path that real records take, and tries to tell which they were.
+ * Canaries for membership inference. The auditor includes each canary with probability 1/2, trains through
+ * the same code path as for real records, and then guesses which ones were included.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
@@ -44,7 +44,7 @@ export function gradientCanaries(parameterCount: number, count: number): Canary[
 export function mislabelledCanaries(dataset: Dataset, count: number): Canary[] {
 	const classes = dataset.labelNames.length;
 	if (classes < 2) {
-		throw new AlthingError("audit.unsupported", "Only records with classes can be mislabelled.");
+		throw new AlthingError("audit.unsupported", "Mislabeled canaries require a dataset with a class label.");
 	}
 	const width = dataset.columns.length;
 	const used = Math.min(count, dataset.rows);

@@ -12,7 +12,7 @@ import { logBinomialLowerTail } from "./binomial.ts";
  */
 export function clopperPearsonUpper(k: number, n: number, significance: number): number {
 	if (!Number.isSafeInteger(n) || n < 1 || !Number.isSafeInteger(k) || k < 0 || k > n) {
-		throw new AlthingError("audit.bad_argument", `${k} successes out of ${n} trials are no count.`);
+		throw new AlthingError("audit.bad_argument", `${k} successes out of ${n} trials is not a valid count.`);
 	}
 	requireSignificance(significance);
 	if (k === n) return 1;

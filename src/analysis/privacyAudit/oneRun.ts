@@ -82,7 +82,7 @@ export function requireGuesses({ canaries, guesses, correct }: Guesses, delta: n
 	if (counts && guesses <= canaries && correct <= guesses && delta >= 0 && delta < 1) return;
 	throw new AlthingError(
 		"audit.bad_argument",
-		`${correct} right out of ${guesses} guesses about ${canaries} canaries at delta ${delta} are no result of an audit.`,
+		`${correct} correct out of ${guesses} guesses about ${canaries} canaries at delta ${delta} is not a valid audit result.`,
 		{ canaries, guesses, correct, delta },
 	);
 }

@@ -1,7 +1,7 @@
 /**
- * The audit from one run against a whole trade-off curve (Mahloujifar, Melis, Chaudhuri 2024,
- * "Auditing f-differential privacy in one run", arXiv 2410.22235, Algorithm 2): closer to the
- * truth than the bound for (epsilon, delta) alone, because a curve says more than one point of it.
+ * One-run auditing against a full trade-off curve (Mahloujifar, Melis, Chaudhuri 2024, "Auditing
+ * f-differential privacy in one run", arXiv 2410.22235, Algorithm 2). It is tighter than testing a single
+ * (epsilon, delta) pair.
  */
 
 import { gaussianMu, normalCdf, normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";

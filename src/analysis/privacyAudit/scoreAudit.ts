@@ -1,12 +1,9 @@
 /**
- * From attack scores to a verdict on a claim. Two bounds, because each is blind where the other sees:
- *
- * - `oneRun` holds whatever the mechanism does with all canaries at once (Steinke, Nasr,
- *   Jagielski 2023), and is far from the truth for that reason.
- * - `independent` is sharp and treats each canary as a run of its own. It holds where canaries
- *   do not touch each other, as gradient canaries on coordinates of their own with independent
- *   noise, or truly separate runs. It can therefore prove that an implementation is not the
- *   mechanism it claims to be.
+ * Tests a privacy claim against membership inference scores, with two complementary bounds:
+ * - `oneRun` holds however the canaries interact (Steinke, Nasr, Jagielski 2023), and is therefore loose.
+ * - `independent` is tight, and treats each canary as a separate run. It holds only if canaries do not
+ *   interact, as with gradient canaries on distinct coordinates with independent noise. It can therefore
+ *   prove that an implementation is not the mechanism that it claims to be.
  */
 
 import { epsilonOfMu, normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";

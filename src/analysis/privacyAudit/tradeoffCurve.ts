@@ -1,6 +1,6 @@
 /**
- * What an accountant claims of an event, as a trade-off curve: how rarely a test of membership
- * can be wrong about outsiders if it is right about members this often.
+ * Converts the accountant's claims about an event to a trade-off curve: the minimum false positive rate of a
+ * membership test at each true positive rate.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { deltaBounds, epsilonBounds } from "../../privacy/accounting/accountant.ts";
@@ -28,7 +28,7 @@ export function curveOfClaims(claims: readonly PrivacyClaim[]): LeastFalsePositi
 	if (!claims.every(({ epsilon, delta }) => epsilon >= 0 && delta >= 0 && delta <= 1)) {
 		throw new AlthingError(
 			"audit.bad_argument",
-			"A claim is an epsilon of at least 0 and a delta in [0, 1].",
+			"A claim must have an epsilon of at least 0 and a delta in [0, 1].",
 		);
 	}
 	return (truePositiveRate) => {

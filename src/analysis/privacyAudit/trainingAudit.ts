@@ -1,7 +1,7 @@
 /**
- * An audit of training in one run: canaries go through the path that records take (Poisson
- * sample, clipping, encoding, every site's noise share, sum in the ring, release) and an
- * attacker who knows everything but the coins tells which were in.
+ * One-run empirical audit of DP-SGD. Canaries pass through the production code path: Poisson sampling,
+ * clipping, encoding, each participant's noise share, the modular sum and the release. An attacker who knows
+ * everything except the inclusion coins then guesses which canaries were present.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
@@ -73,13 +73,13 @@ export function claimOf(spec: ResolvedJobSpec, plan: TrainingPlan, rounds: numbe
 	if (spec.privacy.mechanism === "none") {
 		throw new AlthingError(
 			"audit.nothing_claimed",
-			"The job has no privacy mechanism, so there is no claim to audit. Choose privacy.mechanism distributed_gaussian.",
+			"The job has no privacy mechanism, so there is no claim to audit. Set privacy.mechanism to distributed_gaussian.",
 		);
 	}
 	if (plan.allocation !== undefined) {
 		throw new AlthingError(
 			"audit.unsupported",
-			"A job with adaptive noise claims no fixed composition of events: audit it with privacy.noiseSchedule geometric and the same noiseRatio.",
+			"A job with adaptive noise has no fixed composition to audit. Audit it with privacy.noiseSchedule geometric and the same noiseRatio.",
 		);
 	}
 	const counts = new Map<string, { event: PrivacyEvent; count: number }>();
@@ -185,7 +185,7 @@ async function lossOf(
 	lossBound: number,
 ): Promise<number> {
 	if (canary.kind !== "example") {
-		throw new AlthingError("audit.bad_argument", "A model alone shows nothing of gradient canaries.");
+		throw new AlthingError("audit.bad_argument", "The final model alone cannot reveal gradient canaries.");
 	}
 	const batch = { features: canary.features, labels: Float32Array.of(canary.label), rows: 1 };
 	return (await trainer.evaluate(parameters, batch, lossBound)).lossSum;
@@ -229,7 +229,7 @@ function clippingOf({ privacy, compression }: ResolvedJobSpec): Extract<Clipping
 	const refuse = (what: string): never => {
 		throw new AlthingError(
 			"audit.unsupported",
-			`Canaries are read from rounds of distributed_gaussian with unit record, flat or automatic clipping and independent noise; this job has ${what}.`,
+			`The canary audit requires distributed_gaussian with unit record, flat or automatic clipping and independent noise. This job has ${what}.`,
 		);
 	};
 	if (privacy.mechanism !== "distributed_gaussian") return refuse(`mechanism ${privacy.mechanism}`);
@@ -246,7 +246,7 @@ function likelihoodRatio(round: PrivacyEvent): (signal: number, amplitude: numbe
 	const samplingProbability = round.kind === "poissonSampled" ? round.samplingProbability : 1;
 	const mechanism = round.kind === "poissonSampled" ? round.event : round;
 	if (mechanism.kind !== "gaussian") {
-		throw new AlthingError("audit.unsupported", `There is no attacker here for "${mechanism.kind}" rounds.`);
+		throw new AlthingError("audit.unsupported", `The audit has no attack for "${mechanism.kind}" rounds.`);
 	}
 	const variance = mechanism.noiseMultiplier ** 2;
 	return (signal, amplitude) => {

@@ -1,4 +1,4 @@
-/** Failing loudly where an audit refutes a claim. */
+/** Turns an audit that refutes a privacy claim into an error. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { TrainingAudit } from "./trainingAudit.ts";
 
@@ -17,7 +17,7 @@ export function requireNoViolation(audit: Verdict): void {
 	const shown = Math.max(epsilonLower, independent.gaussianEpsilonLower);
 	throw new AlthingError(
 		"audit.violation",
-		`The training leaks more than it claims: epsilon ${claimedEpsilon.toFixed(3)} at delta ${delta} is claimed, the audit measures at least ${shown.toFixed(3)} (wrong with probability at most ${significance}). Release nothing trained this way; keep the job file and report it.`,
+		`The training leaks more than it claims: the claim is epsilon ${claimedEpsilon.toFixed(3)} at delta ${delta}, but the audit measures at least ${shown.toFixed(3)} (significance ${significance}). Do not release any model trained this way. Keep the job file and report the problem.`,
 		{ claimedEpsilon, delta, epsilonLower, significance },
 	);
 }

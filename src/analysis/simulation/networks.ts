@@ -1,6 +1,7 @@
 /**
- * A network's training in one process. The sites' contributions (sampled, clipped, encoded, noised, exactly as nodes
- * compute them) are summed in the clear, which gives the same numbers as under masks, and released as nodes do it.
+ * Simulates federated training of a neural network in one process. Contributions are sampled, clipped,
+ * encoded and noised by the node's own code. They are summed in plaintext, which gives the same result as
+ * secure aggregation.
  */
 
 import { hashFields } from "../../../crypto/primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** Which of a public set's records each simulated site gets. */
+/** Partitions a public dataset among simulated participants. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { seededRandomForTests } from "../../data/testnetPartition.ts";
 import { HELD_OUT_FRACTION } from "../../techniques/training/local/localData.ts";
@@ -36,7 +36,7 @@ export function requireDealable(rows: number, trainingRecords: number, sites: nu
 	if (trainingRecords >= least && trainingRecords <= most) return;
 	throw new AlthingError(
 		"analysis.too_few_records",
-		`Cannot train on ${trainingRecords} records: ${sites} sites need ${least}, and a set of ${rows} has ${most} beside those held out. Change the number of records or sites, or take a larger set.`,
+		`Cannot train on ${trainingRecords} records: ${sites} participants need ${least}, and a dataset of ${rows} has ${most} outside its test set. Change the number of records or participants, or use a larger dataset.`,
 		{ rows, trainingRecords, sites },
 	);
 }

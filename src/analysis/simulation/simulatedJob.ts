@@ -1,4 +1,4 @@
-/** The jobs that can be trained in one process, and what they say of their records. */
+/** Determines which jobs can be simulated in one process, and how many records they imply. */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { techniqueOf } from "../../catalog/techniques.ts";
@@ -43,7 +43,7 @@ export function simulatedJob(job: Specification): SimulatedJob {
 export function unsimulated(key: string): AlthingError {
 	return new AlthingError(
 		"analysis.unsupported",
-		`A job with ${key} cannot be simulated. Simulations train one common model from scratch, with every site in every round's sum. Change that key, or try the job with \`althing testnet\`.`,
+		`A job with ${key} cannot be simulated. Simulations train one global model from scratch, with every participant in every round. Change that key, or run the job with \`althing testnet\`.`,
 		{ key },
 	);
 }

@@ -1,6 +1,7 @@
 /**
- * Records of nobody, made from a public description alone. They have its columns, bounds and classes, so noise meets a
- * model of the right size. How hard the real task is, no description tells: the caller says so.
+ * Generates synthetic records from a public schema. They have its columns, bounds and classes, so the
+ * simulated model has the right size. A schema says nothing about the difficulty of the task, so the caller
+ * specifies it.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
@@ -38,14 +39,11 @@ export function syntheticRecords(
 	const labelNames = label.kind === "class" ? label.classes : [];
 	const outputs = Math.max(1, labelNames.length);
 	const chance = label.kind === "class" ? 1 / outputs : 0;
-	if (label.kind === "none" || encoder.width === 0)
-		throw refusal("the description needs columns and a label");
+	if (label.kind === "none" || encoder.width === 0) throw refusal("the schema needs features and a label");
 	if (!(ceiling > chance && ceiling <= 1))
-		throw refusal(
-			`the best score must lie above ${chance.toPrecision(2)}, that of guessing, and at most at 1`,
-		);
+		throw refusal(`the best score must be above ${chance.toPrecision(2)} (random guessing) and at most 1`);
 	const mostRows = Math.floor(MAX_VALUES / (encoder.width + outputs));
-	if (rows > mostRows) throw refusal(`at most ${mostRows} of this shape are made; ask for fewer`);
+	if (rows > mostRows) throw refusal(`this schema allows at most ${mostRows} records; request fewer`);
 
 	const random = seededRandomForTests(seed);
 	const features = drawColumns(encoder, rows, Math.min(MAX_CAUSES, Math.max(MIN_CAUSES, outputs)), random);
@@ -141,5 +139,5 @@ function normals(length: number, random: () => number): Float32Array {
 }
 
 function refusal(why: string): AlthingError {
-	return new AlthingError("analysis.no_synthetic_records", `Synthetic records cannot be made: ${why}.`);
+	return new AlthingError("analysis.no_synthetic_records", `Cannot generate synthetic records: ${why}.`);
 }

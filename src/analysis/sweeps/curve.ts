@@ -1,4 +1,4 @@
-/** The best that a job does at each level of privacy, and without any. */
+/** Finds a job's best score at each privacy level and without privacy. */
 import { type Race, race } from "./race.ts";
 import { epsilonOf, type Setting, writtenSetting } from "./setting.ts";
 import { candidatesOf, levelsOf } from "./space.ts";

@@ -1,4 +1,4 @@
-/** Points that fill the unit cube more evenly than random ones. */
+/** Quasi-random sampling of the unit cube with scrambled Halton sequences. */
 import { shuffledRows } from "../simulation/partition.ts";
 
 const BASES = [2, 3, 5, 7, 11, 13];

@@ -1,6 +1,6 @@
 /**
- * The best of many settings, by successive halving (Karnin, Koren, Somekh 2013): all get one seed, the best third of
- * them three, the best third of those nine.
+ * Successive halving (Karnin, Koren, Somekh 2013). Every setting runs on one seed, the best third on three
+ * seeds, and the best third of those on nine.
  */
 import { PARAMETERS, type Setting } from "./setting.ts";
 import { FIRST_SEED, meanOf, onSeeds, refusedSetting, type Sweep, scoreOf } from "./sweep.ts";

@@ -1,4 +1,6 @@
-/** Which parameters decide a job's score, and in which direction. */
+/**
+ * Global sensitivity analysis: how strongly, and in which direction, each parameter affects a job's score.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { overSeeds } from "../../learning/measures/seeds.ts";
 import { haltonPoints } from "./halton.ts";

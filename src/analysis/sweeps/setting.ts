@@ -1,4 +1,4 @@
-/** The parameters that a sweep varies, and the keys of a job file that they stand for. */
+/** The parameters that a sweep varies, and their mapping to job file keys. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { checkAnyJob } from "../../catalog/specification.ts";
 import { epsilonBounds } from "../../privacy/accounting/accountant.ts";
@@ -23,7 +23,7 @@ export function privacyOf({
 	if (privacy.mechanism !== "none") return privacy;
 	throw new AlthingError(
 		"analysis.unsupported",
-		"The job has privacy.mechanism none. Give it the mechanism to study; the model without privacy is trained beside it.",
+		"The job has privacy.mechanism none. Set the mechanism that you want to study. A baseline without privacy is trained automatically.",
 	);
 }
 
@@ -87,7 +87,7 @@ export function epsilonOf(job: SimulatedJob, setting: Setting): number | undefin
 	if (samplingRate === undefined || privacy.unit === "client" || isScheduled)
 		throw new AlthingError(
 			"analysis.unsupported",
-			"Noise is swept for jobs with privacy.unit record and constant, uncorrelated noise. Sweep epsilon instead.",
+			"Noise can be swept only for jobs with privacy.unit record and constant, uncorrelated noise. Sweep epsilon instead.",
 		);
 	const hasLocalSteps = !trainsTrees(job) && privacy.mechanism === "site_gaussian";
 	const steps = rounds! * (hasLocalSteps ? privateLocalSteps(job.training.localEpochs, samplingRate) : 1);

@@ -1,4 +1,4 @@
-/** The values that a sweep may give each parameter, and the candidates it draws from them. */
+/** The search space of a sweep, and the candidate settings drawn from it. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
 import { haltonPoints } from "./halton.ts";

@@ -1,4 +1,6 @@
-/** Tuning for a target: the best score at an epsilon, or the least epsilon for a score. */
+/**
+ * Tunes for a target: the best score at a given epsilon, or the smallest epsilon that reaches a given score.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { OverSeeds } from "../../learning/measures/seeds.ts";
 import { race } from "./race.ts";

@@ -1,4 +1,4 @@
-/** A job file with tuned values in it. Its other keys, their order and its comments stay. */
+/** Writes tuned values into a job file, preserving its other keys, their order and its comments. */
 import { isScalar, visit } from "yaml";
 import { techniqueOf } from "../../catalog/techniques.ts";
 import { readYaml } from "../../yaml/read.ts";

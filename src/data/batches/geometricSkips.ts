@@ -1,12 +1,10 @@
 /**
- * Independent coins of one probability p, by the number of failures before each success: a pass over
- * N records for K rounds has N K coins, of which few succeed.
- *
- * Exact: p = m / 2^53 with m = floor(q 2^53), the same coin as poissonSampling.ts tosses one by one.
- * The number of failures G has P(G >= j) = (1 - p)^j, a rational with denominator 2^(53 j). A uniform
- * number is compared with these thresholds by its first 53 bits; where they tie, with all bits that
- * the largest denominator asks for. Failures beyond the table start over, which changes nothing: a
- * geometric law has no memory.
+ * Exact Bernoulli(p) sampling by geometric skips. A pass over N records for K rounds needs N K coins, of
+ * which few succeed, so the sampler draws the number of failures before each success.
+ * Here p = m / 2^53 with m = floor(q 2^53), as in poissonSampling.ts. The number of failures G has P(G >= j)
+ * = (1 - p)^j, a rational with denominator 2^(53 j). A uniform number is compared with these thresholds on
+ * its first 53 bits, and on a tie with as many bits as the largest denominator requires. A run of failures
+ * beyond the table restarts the draw, which is exact because the geometric distribution is memoryless.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";

@@ -1,6 +1,6 @@
 /**
- * The batches of several steps to come, collected in one pass: each record is kept once, whatever
- * number of steps it is in. Membership is secret, and so is every size here.
+ * The batches of several upcoming steps, collected in one pass. Each record is stored once, however many
+ * batches contain it. Batch membership and sizes are secret.
  */
 
 /** Records as trainers take them: features row-major. */

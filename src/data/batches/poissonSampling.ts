@@ -1,10 +1,8 @@
 /**
- * The batch of a private round: every record enters independently with probability q.
- *
- * This, and nothing else, is what the accountant's poissonSampled event describes. Shuffled
- * or fixed-size batches get no such amplification (Chua et al. 2024). The batch is secret:
- * neither its members nor its size may leave the site un-noised, and an empty batch still
- * releases noise.
+ * Poisson sampling for DP-SGD: each record joins the batch independently with probability q.
+ * The accountant's poissonSampled event describes exactly this sampler. Shuffled or fixed-size batches do not
+ * get the same amplification (Chua et al. 2024). Neither the members nor the size of a batch may leave the
+ * node without noise, and an empty batch still releases noise.
  */
 import { randomFillSync } from "node:crypto";
 import { AlthingError } from "../../../crypto/error.ts";

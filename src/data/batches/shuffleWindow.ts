@@ -1,9 +1,8 @@
 /**
- * Batches of an epoch in an order by chance, over records that come one after another and do not fit
- * in memory. A window of them is kept; each record that comes takes a place in it by lot, and the one
- * that stood there goes into the batch. What is left at the end goes by lot, too. Every record is
- * handed on once. With room for all records the order is uniform among all orders, exactly; otherwise
- * a record comes about a window's length after its place in the source, by a geometric law.
+ * A shuffle buffer for local epochs over a streamed dataset. Each incoming record replaces a random record in
+ * the window, which goes to the current batch. At the end, the window is drained in random order, so every
+ * record is emitted once. If all records fit, the permutation is exactly uniform. Otherwise a record is
+ * delayed by a geometrically distributed number of positions, about one window on average.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
@@ -50,7 +49,10 @@ export class ShuffleWindow {
 	) {
 		for (const rows of [windowRows, batchRows]) {
 			if (!Number.isSafeInteger(rows) || rows < 1)
-				throw new AlthingError("data.bad_sampling", `A shuffled epoch needs room for records, not ${rows}.`);
+				throw new AlthingError(
+					"data.bad_sampling",
+					`The shuffle window and the batch must each hold at least one record, not ${rows}.`,
+				);
 		}
 		this.#width = width;
 		this.#take = take;

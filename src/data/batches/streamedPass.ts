@@ -1,10 +1,9 @@
 /**
- * One pass over records that do not fit in memory, for everything that is wanted of it: the batches
- * of several steps, every record of one part, counts.
- *
- * A record's coins are tossed before it is looked at, and records that no step wants are neither
- * decoded, scaled nor hashed, unless the split counts occurrences. Coins of held-out records are tossed and
- * dropped, which leaves the distribution of the others unchanged.
+ * A single pass over a record source that serves several consumers: the batches of upcoming steps, all
+ * records of the training or test set, and counts.
+ * A record's sampling coins are drawn before it is read, so records that no step selects are not decoded,
+ * scaled or hashed, unless the split counts occurrences. Coins of test records are drawn and discarded, which
+ * leaves the distribution of the others unchanged.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
@@ -106,10 +105,7 @@ export async function passOver(request: PassRequest): Promise<PassResult> {
 	const parts = request.partsBy === undefined ? undefined : await source.parts?.();
 	for await (const chunk of source.chunks(parts && shuffled(parts, request.partsBy!), { lazy: !all })) {
 		if (request.signal?.aborted)
-			throw new AlthingError(
-				"data.pass_ended",
-				`The pass over ${source.name} was ended: nobody waits for it.`,
-			);
+			throw new AlthingError("data.pass_ended", `The pass over ${source.name} was canceled.`);
 		const end = base + chunk.rows;
 		const first = chunk.first ?? base;
 		for (let row = all ? base : choice!.next; row < end; row = all ? row + 1 : choice!.next) {
@@ -152,7 +148,7 @@ export async function* chunksUntil<Chunk>(
 		signal?.removeEventListener("abort", interrupt);
 	}
 	if (signal?.aborted)
-		throw new AlthingError("data.pass_ended", `The pass over ${source.name} was ended: nobody waits for it.`);
+		throw new AlthingError("data.pass_ended", `The pass over ${source.name} was canceled.`);
 }
 
 /** Which steps want a record. */
@@ -174,7 +170,7 @@ function choiceOf(
 	const { sampling } = plan;
 	if (sampling.kind === "poisson") {
 		if (knownRows === undefined)
-			throw new AlthingError("data.bad_sampling", "Steps are planned over a known number of records.");
+			throw new AlthingError("data.bad_sampling", "Poisson sampling requires a known number of records.");
 		return new PoissonChoice(sampling.rate, knownRows, plan, words);
 	}
 	const { separation } = sampling;

@@ -1,4 +1,6 @@
-/** The listed value that a text stands for: one rule for cells, labels, queries and predictions. */
+/**
+ * Matches text against a public list of categories. Cells, labels, queries and predictions all use this rule.
+ */
 import { caseless, normalText } from "./text.ts";
 
 const DECIMAL = /^([+-]?)(\d*)[.,](\d+)$/;

@@ -1,6 +1,6 @@
 /**
- * What the text of a cell means: the codes that featureEncoder.ts takes. Files, tables and predictions all read cells
- * here. The rules are written down for users in docs/data.md.
+ * Parses cell text into the codes that featureEncoder.ts accepts, for files, tables and predictions alike.
+ * The rules are documented in docs/reference/data-formats.md.
  */
 import { listLookup } from "./categories.ts";
 import type { ColumnFormat } from "./columnFormat.ts";

@@ -1,4 +1,7 @@
-/** How a file writes the cells of a column: the keys that schemas, RPC calls and stored datasets share. */
+/**
+ * Per-column formats (decimal mark, date order and missing-value codes), shared by schemas, RPC calls and
+ * stored datasets.
+ */
 import { z } from "zod";
 import { DATE_ORDERS } from "./dateTexts.ts";
 import { DECIMAL_MARKS } from "./numberTexts.ts";
@@ -8,7 +11,7 @@ const MAX_MISSING_VALUES = 100;
 
 export const decimalSchema = z
 	.enum(DECIMAL_MARKS)
-	.describe("decimal mark in this organization's file; not shared with others");
+	.describe("Decimal mark in this organization's file. It is not shared with other members.");
 
 /** The order of the fields in a pattern such as DD/MM/YYYY or %d%b%Y. */
 function orderIn(pattern: string): string {
@@ -22,14 +25,16 @@ export const dateFormatSchema = z
 	.transform(orderIn)
 	.pipe(z.enum(DATE_ORDERS, "must be dmy, mdy, ymd, or a pattern such as DD/MM/YYYY"))
 	.describe(
-		"order of day, month and year in this organization's file: dmy, mdy or ymd; not shared with others",
+		"Order of day, month and year in this organization's file: dmy, mdy or ymd. It is not shared with other members.",
 	);
 
 export const missingValuesSchema = z
 	.union([z.array(normalizedText), normalizedText])
 	.transform((codes) => [codes].flat())
 	.pipe(z.array(z.string()).min(1).max(MAX_MISSING_VALUES))
-	.describe("codes that stand for a missing value, such as -99");
+	.describe(
+		"Codes that denote a missing value, such as -99. They match by value, so -99 also covers -99,00. Write numbers with a decimal point and dates as 1900-01-01.",
+	);
 
 export const columnFormatSchema = z.strictObject({
 	decimal: decimalSchema.optional(),

@@ -1,4 +1,4 @@
-/** The day that a text stands for, given its column's order of day, month and year. */
+/** Parses dates, given a column's order of day, month and year. */
 
 export const DATE_ORDERS = ["dmy", "mdy", "ymd"] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];

@@ -1,11 +1,9 @@
 /**
- * What a description says of the columns that a model learns from.
- *
- * Two forms: `{scale, columns: {NAME: {kind, ...}}}` names them, so that every organization's file is matched
- * by name; `{scale, count, bounds}` takes numbers by their place in the file.
- *
- * Named columns are kept as a list: canonical encodings sort the keys of a mapping, and the order of the
- * columns is the order of a model's inputs.
+ * The `features` section of a dataset schema.
+ * `{scale, columns: {NAME: {kind, ...}}}` matches each organization's columns by name. `{scale, count,
+ * bounds}` takes numeric columns by position.
+ * Named columns are stored as a list, because canonical encodings sort the keys of a mapping, and column
+ * order determines the order of the model inputs.
  */
 import { z } from "zod";
 import { dateFormatSchema, decimalSchema, missingValuesSchema } from "./columnFormat.ts";
@@ -17,7 +15,7 @@ export const boundsSchema = z
 	.refine(([least, largest]) => least < largest, "the lower bound must be below the upper one");
 export type Bounds = readonly [number, number];
 
-const isoDate = z.iso.date("a date is written as 1980-12-31");
+const isoDate = z.iso.date("must be a date such as 1980-12-31");
 
 /** Days from 1970-01-01 to a date as 1980-12-31. */
 export function dayOf(date: string): number {
@@ -31,17 +29,22 @@ export function dayBounds({ bounds }: { readonly bounds: readonly [string, strin
 
 const missingValues = missingValuesSchema.optional();
 
-const MISSING = "public value that stands for a missing one; an input of its own tells that it was missing";
+const MISSING =
+	"Public value that replaces a missing one. An extra model input marks it as missing. Without this key, missing values are rejected.";
 
 const unreadable = z
 	.literal("missing")
 	.optional()
-	.describe("a cell that is not of the column's kind counts as missing; without this key it is refused");
+	.describe(
+		"Treat cells that are not of the column's kind as missing instead of rejecting them. The column may then have one cell in another format for every ten in its own.",
+	);
 
 const numberColumn = z.strictObject({
 	kind: z.literal("number"),
-	bounds: boundsSchema.describe("public bounds, in the column's unit"),
-	unit: z.string().min(1).max(64).optional().describe("for people: kg, years"),
+	bounds: boundsSchema.describe(
+		"Public minimum and maximum, in the column's unit. Values outside them are clamped.",
+	),
+	unit: z.string().min(1).max(64).optional().describe("Unit for display, such as kg or years."),
 	decimal: decimalSchema.optional(),
 	missing: z.number().optional().describe(MISSING),
 	missingValues,
@@ -52,7 +55,9 @@ const categoryColumn = z.strictObject({
 	values: z
 		.array(normalizedText)
 		.min(1)
-		.describe("public list, an input for each; all other values, and missing ones, share one more"),
+		.describe(
+			"Public list of categories, each with its own model input. All other values, including missing ones, share one more input.",
+		),
 	missingValues,
 });
 const yesNoColumn = z.strictObject({
@@ -61,8 +66,12 @@ const yesNoColumn = z.strictObject({
 		.array(normalizedText)
 		.min(1)
 		.optional()
-		.describe("texts that mean yes: yes, y, true, t, 1 by default"),
-	no: z.array(normalizedText).min(1).optional().describe("texts that mean no: no, n, false, f, 0 by default"),
+		.describe("Words that mean yes. The default is yes, y, true, t and 1."),
+	no: z
+		.array(normalizedText)
+		.min(1)
+		.optional()
+		.describe("Words that mean no. The default is no, n, false, f and 0."),
 	missing: z
 		.union([z.enum(["yes", "no"]), z.boolean()])
 		.transform((value) => (typeof value === "boolean" ? (value ? "yes" : "no") : value))
@@ -77,7 +86,9 @@ const dateColumn = z.strictObject({
 	bounds: z
 		.tuple([isoDate, isoDate])
 		.refine(([first, last]) => first < last, "the first date must be before the last one")
-		.describe("public bounds: [1920-01-01, 2030-12-31]"),
+		.describe(
+			"Public first and last date, such as [1920-01-01, 2030-12-31]. Dates outside them are clamped.",
+		),
 	dateFormat: dateFormatSchema.optional(),
 	missing: isoDate.optional().describe(MISSING),
 	missingValues,
@@ -97,7 +108,9 @@ export type YesNoColumn = Extract<FeatureColumn, { kind: "yes-no" }>;
 
 const scale = z
 	.enum(["symmetric", "unit", "none"])
-	.describe("range the bounds are mapped to: [-1, 1], [0, 1], or none, as the tokens of an embedding");
+	.describe(
+		"Range to which the bounds are mapped: `symmetric` is [-1, 1], `unit` is [0, 1], and `none` leaves values unscaled, as for embedding tokens.",
+	);
 
 const namedFeatures = z.strictObject({
 	scale,
@@ -123,7 +136,7 @@ const namedFeatures = z.strictObject({
 				if (problem !== undefined) addIssue({ code: "custom", path: [column.name], message: problem });
 			}
 		})
-		.describe("by their names in the file, in the order of a model's inputs"),
+		.describe("Feature columns by their names in the file, in the order of the model inputs."),
 });
 
 function contradictionIn(column: FeatureColumn): string | undefined {
@@ -134,16 +147,14 @@ function contradictionIn(column: FeatureColumn): string | undefined {
 		case "date": {
 			const [least, largest] = column.bounds;
 			const { missing = least } = column;
-			return missing < least || missing > largest
-				? "the value for missing ones lies outside the bounds"
-				: undefined;
+			return missing < least || missing > largest ? "`missing` must be within the bounds" : undefined;
 		}
 		case "category":
 			return new Set(column.values).size < column.values.length ? "a value is listed twice" : undefined;
 		case "yes-no": {
 			const { yes, no } = wordsOf(column);
 			const meansNo = new Set(no);
-			return yes.some((text) => meansNo.has(text)) ? "a text means both yes and no" : undefined;
+			return yes.some((text) => meansNo.has(text)) ? "a word is listed under both yes and no" : undefined;
 		}
 	}
 }
@@ -168,13 +179,16 @@ const countedFeatures = z
 		bounds: z.union([boundsSchema, z.array(boundsSchema)]),
 		scale,
 	})
-	.refine(({ count, bounds }) => isPair(bounds) || bounds.length === count, "as many bounds as features");
+	.refine(
+		({ count, bounds }) => isPair(bounds) || bounds.length === count,
+		"bounds must be a single pair, or one pair per feature",
+	);
 
 /** Images, texts, anything that only a trainer of the organization's own reads. */
 const heldFeatures = z.strictObject({
 	heldBy: z
 		.literal("trainer")
-		.describe("a process of the organization's own has the records, whatever they are"),
+		.describe("The records are held by the organization's own trainer, and can be of any type."),
 	scale: scale.default("none"),
 });
 

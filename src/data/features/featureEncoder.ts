@@ -1,10 +1,9 @@
 /**
- * From what a record says to what a model takes. Training, passes over large files, predictions and exported
- * graphs all follow this one computation.
- *
- * A source hands out one float64 for each column, its code: the value in the file's unit for a number, days
- * since 1970-01-01 for a date, 0 or 1 for no or yes, the place in the public list for a category (-1 for a
- * value outside it). NaN: missing.
+ * Encodes records as model inputs. Training, streaming, prediction and exported graphs all use this
+ * computation.
+ * A source yields one float64 code per column: the value in the file's unit for a number, days since
+ * 1970-01-01 for a date, 0 or 1 for no or yes, and the index in the public list for a category (-1 if
+ * unlisted). NaN denotes a missing value.
  */
 import type { Floats } from "../dataset.ts";
 import { type Bounds, columnsOf, dayOf, type FeatureColumn, type Features } from "./featureColumns.ts";

@@ -1,4 +1,4 @@
-/** The columns that a record's key is made of. */
+/** The columns that form a record's key. */
 
 /** Joins the cells of several key columns into one key: the ASCII unit separator. */
 export const BETWEEN_KEY_COLUMNS = "\u001f";

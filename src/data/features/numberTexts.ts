@@ -1,4 +1,4 @@
-/** The number that a text stands for, given its column's decimal mark. */
+/** Parses numbers, given a column's decimal mark. */
 
 export const DECIMAL_MARKS = ["point", "comma"] as const;
 export type DecimalMark = (typeof DECIMAL_MARKS)[number];

@@ -1,4 +1,4 @@
-/** Which columns of a file or table a description wants, and as what. */
+/** Matches the header of a file or table with the columns of a schema. */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { columnsOf, type FeatureColumn, type Features } from "./featureColumns.ts";
@@ -97,7 +97,7 @@ export function requireFeatureCount(actual: number, { name, features }: SchemaCo
 	if (actual === expected) return;
 	throw new AlthingError(
 		"data.wrong_feature_count",
-		`The data set has ${actual} feature columns, its description "${name}" says ${expected}. Remove or add columns, or correct the description.`,
+		`The dataset has ${actual} feature columns, but its schema "${name}" specifies ${expected}. Add or remove columns, or correct the schema.`,
 		{ expected, actual },
 	);
 }
@@ -150,7 +150,7 @@ function requireDistinct(header: readonly string[], ignored: ReadonlySet<string>
 function noColumns(source: string, description: string): AlthingError {
 	return new AlthingError(
 		"data.wrong_columns",
-		`${source} has none of the columns of its description "${description}". Check that its first line names the columns, and that this is its description.`,
+		`${source} has none of the columns of schema "${description}". Check that its first line is a header, and that this is the right schema.`,
 		{ description },
 	);
 }
@@ -175,11 +175,13 @@ function wrongColumns(
 	const problems = [
 		...renamed.map(({ name, other }) => `"${name}" is missing, and "${other}" looks like it`),
 		...(gone.length === 0 ? [] : [`${quoted(gone)} ${gone.length === 1 ? "is" : "are"} missing`]),
-		...(added.length === 0 ? [] : [`${quoted(added)} ${added.length === 1 ? "is" : "are"} not described`]),
+		...(added.length === 0
+			? []
+			: [`${quoted(added)} ${added.length === 1 ? "is" : "are"} not in the schema`]),
 	];
 	return new AlthingError(
 		"data.wrong_columns",
-		`${source} has other columns than its description "${description}": ${problems.join("; ")}. Name the columns as the description does; columns that no model is to see go under \`ignore\`.`,
+		`${source} does not match schema "${description}": ${problems.join("; ")}. Rename the columns to match the schema, and list unused columns under \`ignore\`.`,
 		{ missing, extra },
 	);
 }

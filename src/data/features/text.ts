@@ -1,4 +1,4 @@
-/** Names and texts that people write in descriptions, and that stand in their files. */
+/** Unicode and case normalization of column names and category values. */
 import { z } from "zod";
 
 /** The form in which texts are compared: Unicode has two ways to store the same letters (NFC, NFD). */

@@ -1,6 +1,6 @@
 /**
- * The format that each column is read with, and what the operator must know about it. Wherever one record could switch
- * a column between two readings, the file in between is refused: see formatChoice.ts.
+ * Resolves each column's format, and collects warnings for the operator. If a single record could switch a
+ * column between two interpretations, the file is rejected (see formatChoice.ts).
  */
 import { type Convention, chooseFormat, pooledObjections, type Witness } from "./formatChoice.ts";
 import { DateEvidence } from "./formatEvidence.ts";

@@ -1,4 +1,4 @@
-/** What the cells of one column show about its decimal mark, or about its order of day, month and year. */
+/** Collects evidence from a column's cells about its decimal mark or date order. */
 import {
 	ANY_DATE,
 	ANY_NUMBER,

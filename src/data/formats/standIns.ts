@@ -1,6 +1,7 @@
 /**
- * Most cells of a number column are whole, or have a point that cannot group digits, and all cells of one of these sorts
- * show the same about the decimal mark. A constant stands in for each sort, which saves decoding them.
+ * A shortcut for format detection. All whole numbers give the same evidence about the decimal mark, as do all
+ * numbers whose point cannot be a thousands separator. Each class is replaced by a constant, which avoids
+ * decoding most cells.
  */
 
 export const ANY_WHOLE = "0";

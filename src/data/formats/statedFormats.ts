@@ -1,6 +1,7 @@
 /**
- * What an organization states about its own file, in its schema or beside it. Organizations that share a schema may
- * write numbers and dates differently, so `decimal` and `dateFormat` are taken out before a schema is stored or sent.
+ * Formats that an organization declares for its own file, in the schema or on the command line. Organizations
+ * that share a schema may write numbers and dates differently, so `decimal` and `dateFormat` are removed
+ * before a schema is stored or sent.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { valueReader } from "../features/cellCodes.ts";

@@ -1,11 +1,11 @@
 /**
- * Which round of each cycle a record takes part in: a keyed hash of the record's own bytes, so that
- * adding or removing one record never moves another, and the separation of a record's rounds holds
- * across restarts without any state. The assignment is fixed for the data set's life: nothing is
- * sampled and no amplification is claimed.
- *
- * The train/test split draws a lot for each record, which spreads identical records over the cycle (split.ts). Records
- * without one, of a legacy split or a simulation, are placed by a hash of their model inputs.
+ * Assigns each record to one round of every participation cycle, by a keyed hash of the record. Adding or
+ * removing a record never moves another, and the separation between a record's rounds survives restarts
+ * without stored state. The assignment is fixed for the life of the dataset, so no amplification by sampling
+ * is claimed.
+ * The train/test split draws a lot for each record, which spreads identical records over the cycle
+ * (split.ts). Records without a lot, from a legacy split or a simulation, are assigned by a hash of their
+ * model inputs.
  */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { Dataset } from "../dataset.ts";

@@ -1,11 +1,9 @@
 /**
- * Train and held-out parts of a site's data, decided record by record.
- *
- * A record's part is a keyed hash of the record's own bytes: adding or removing one record
- * never moves another, and nobody without the site's key can tell or steer where a record
- * goes. Both are needed for the two parts' budgets to compose in parallel: neighbouring data
- * sets then differ in exactly one part. A random or positional split would not do: removing
- * one record would reshuffle the rest.
+ * A train/test split by a keyed hash of each record.
+ * Adding or removing a record never moves another, and a record's side cannot be predicted or steered without
+ * the node's key. Parallel composition of the two budgets requires both properties: neighboring datasets then
+ * differ on exactly one side. A shuffled or positional split would reassign other records when one is
+ * removed.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Dataset, gather } from "../dataset.ts";

@@ -1,4 +1,4 @@
-/** A keyed hash of a record's own bytes: what decides about a record without looking at any other. */
+/** HMAC of a single record, for decisions that must not depend on any other record. */
 import { createHmac, createSecretKey, type KeyObject } from "node:crypto";
 import { AlthingError } from "../../../crypto/error.ts";
 
@@ -19,7 +19,7 @@ export class KeyedRecordHash {
 		if (key.length > MAX_KEY_BYTES)
 			throw new AlthingError(
 				"data.bad_split",
-				`The key of records has ${MAX_KEY_BYTES} bytes at most, not ${key.length}.`,
+				`The record hash key must be at most ${MAX_KEY_BYTES} bytes, not ${key.length}.`,
 			);
 		this.#key = createSecretKey(key);
 		this.#width = width;

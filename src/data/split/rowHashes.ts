@@ -1,4 +1,6 @@
-/** The hashes by which a row gets its part of the train/test split and its round in a participation cycle. */
+/**
+ * The keyed hashes that assign a row to the training or test set, and to a round of a participation cycle.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";

@@ -68,7 +68,7 @@ export function splitterOf(
 export function changed(source: string): AlthingError {
 	return new AlthingError(
 		"data.changed",
-		`${source} has changed since it was registered as a data set. Remove the data set and add it again: its split and its budget stay.`,
+		`${source} has changed since it was registered. Remove the dataset and add it again. It keeps its split key and its budget.`,
 		{ source },
 	);
 }

@@ -1,4 +1,7 @@
-/** The train/test split as the first pass over a dataset finds it: its kind, its sizes and digests that identify it. */
+/**
+ * Computes a dataset's train/test split during registration: its kind, its sizes and the digests that
+ * identify it.
+ */
 import type { ColumnChunk } from "../columns.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
 import { heldOutThreshold } from "./partition.ts";

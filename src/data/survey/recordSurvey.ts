@@ -1,6 +1,6 @@
 /**
- * All records of a source looked at once, for the operator who registers them: how many there are, and which cells
- * cannot be used as they are described. Counts and line numbers, never a cell; and for nobody else, since they are exact.
+ * Validates all records of a source against its schema, in one pass. The summary has counts and line numbers
+ * but never a cell. The counts are exact, so only the operator may see them.
  */
 
 import { chunksUntil } from "../batches/streamedPass.ts";
@@ -202,7 +202,7 @@ export function doubtful({ rows, columns }: DataSummary): readonly string[] {
 			return [
 				kind === "category"
 					? `none of the values of "${name}" is in its public list`
-					: `all values of "${name}" lie beyond its public bounds`,
+					: `all values of "${name}" are outside its public bounds`,
 			];
 		return flattened ? [`the public bounds make all values of "${name}" the same`] : [];
 	});

@@ -1,4 +1,7 @@
-/** Why a surveyed source cannot be used, for the local operator: counts and line numbers, never a cell. */
+/**
+ * Builds the error for records that do not fit their schema. It is for the local operator, and cites counts
+ * and line numbers but never a cell.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { columnsOf, type FeatureColumn } from "../features/featureColumns.ts";
 import type { DatasetSchema } from "../schema.ts";
@@ -23,7 +26,7 @@ export function unusable(
 	const advice = [...new Set(problems.flatMap((problem) => problem.advice))];
 	return new AlthingError(
 		first.code,
-		`${source} cannot be used as "${name}" describes it. ${problems.map(({ what }) => what).join("; ")}. ${advice.join(" ")}`,
+		`${source} does not fit schema "${name}". ${problems.map(({ what }) => what).join("; ")}. ${advice.join(" ")}`,
 		{ source, columns: problems.map(({ column }) => column) },
 	);
 }
@@ -37,13 +40,13 @@ interface Problem {
 const MEANT = { number: "numbers", date: "dates", "yes-no": "yes or no" } as const;
 
 const CORRECTION = {
-	number: "Replace such cells with numbers, also results beyond a detection limit.",
+	number: "Replace such cells with numbers, including results beyond a detection limit.",
 	date: "Write dates as 1980-12-31, or state their order with --date-format. Serial numbers of a spreadsheet, such as 29586, are not dates: give their cells a date format and export again.",
 	"yes-no": "List the column's words under `yes` and `no`.",
 } as const;
 const AS_MISSING =
 	"To count them as missing instead, give the column `unreadable: missing`, or list their codes under `missingValues`; both need a value under `missing`.";
-const AS_TEXTS = "Describe columns of texts as categories, or leave them out with `ignore`.";
+const AS_TEXTS = "Declare text columns as categories, or list them under `ignore`.";
 const FILL = "Fill in the missing cells, or give the column a public value for them with `missing`.";
 
 function problemOf(
@@ -82,16 +85,13 @@ function labelProblemOf(
 	if (label.kind === "class" && outside > 0)
 		return {
 			code: "data.unknown_label",
-			what: `Label "${name}": ${outside} of ${rows} labels are none of the public classes ${label.classes.join(", ")} (${where.outside})`,
-			advice: ["Correct these labels, or agree on a description with their classes."],
+			what: `Label "${name}": ${outside} of ${rows} labels are not among the public classes ${label.classes.join(", ")} (${where.outside})`,
+			advice: ["Correct these labels, or add their classes to the schema."],
 		};
 	if (missing + unreadable === 0) return undefined;
 	return {
 		code: unreadable > 0 ? "data.not_numeric" : "data.missing_label",
-		what: `Label "${name}": ${[
-			...(missing > 0 ? [`${missing} of ${rows} are missing (${where.missing})`] : []),
-			...(unreadable > 0 ? [`${unreadable} of ${rows} are no numbers (${where.unreadable})`] : []),
-		].join(", ")}`,
+		what: `Label "${name}": ${[...(missing > 0 ? [`${missing} of ${rows} are missing (${where.missing})`] : []), ...(unreadable > 0 ? [`${unreadable} of ${rows} are not numbers (${where.unreadable})`] : [])].join(", ")}`,
 		advice: ["Label these records or remove them."],
 	};
 }

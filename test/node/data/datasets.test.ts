@@ -113,7 +113,7 @@ it("refuses values that the description hardly means, unless they are accepted",
 	const request = { name: "patients", path: inGrams, description };
 	await expect(datasets.add(request)).rejects.toMatchObject({
 		code: "data.unlikely_values",
-		message: expect.stringMatching(/"weight" lie beyond its public bounds.*--accept/),
+		message: expect.stringMatching(/"weight" are outside its public bounds.*--accept/),
 	});
 	expect(accounts).toEqual([]);
 	const accepted = await datasets.add({ ...request, accept: true });
@@ -125,7 +125,7 @@ it("names all columns that a file lacks or has beyond its description", async ()
 	await expect(datasets.add({ name: "patients", path, description })).rejects.toMatchObject({
 		code: "data.wrong_columns",
 		message: expect.stringMatching(
-			/"weight" is missing, and "Weight \(kg\)".*"age" is missing.*"ward" is not described/,
+			/"weight" is missing, and "Weight \(kg\)".*"age" is missing.*"ward" is not in the schema/,
 		),
 	});
 });

@@ -278,11 +278,11 @@ describe("a file that cannot be used", () => {
 			"a ragged row",
 			"x,y,kind\n1,2\n3,4,a\n5,a\n",
 			"data.malformed",
-			/2 lines have another number of cells.*line 2, 4/,
+			/2 lines have a different number of cells.*line 2, 4/,
 		],
-		["a cell too many", "x,y,kind\n1,2,a,secret\n", "data.malformed", /line 2 has another number/],
+		["a cell too many", "x,y,kind\n1,2,a,secret\n", "data.malformed", /line 2 has a different number/],
 		["an open quote", 'x,y,kind\n1,2,"secret\n3,4,a\n', "data.malformed", /line 2 begins a quoted cell/],
-		["text behind a quote", 'x,y,kind\n1,"2"secret,a\n', "data.malformed", /line 2 has text behind/],
+		["text behind a quote", 'x,y,kind\n1,"2"secret,a\n', "data.malformed", /line 2 has text after/],
 		[
 			"two encodings",
 			Buffer.concat([Buffer.from("x,y,kind\n1,2,ä\n".repeat(9)), windows("1,2,ä\n")]),
@@ -313,7 +313,7 @@ describe("a file that cannot be used", () => {
 		expect(error.message).toMatch(
 			/"y": 3 of 5 cells are not numbers \(\w+ \d, \d, \d\), 1 of 5 cells are missing/,
 		);
-		expect(error.message).toMatch(/"kind": 1 of 5 labels are none of the public classes/);
+		expect(error.message).toMatch(/"kind": 1 of 5 labels are not among the public classes/);
 		expect(error.message).not.toContain("secret");
 	});
 
@@ -327,7 +327,7 @@ describe("a file that cannot be used", () => {
 		const path = file("names.csv", "Ada Secret,surgery\nBo,medicine\nCy,paediatrics\n");
 		const error = await failure(() => surveyed(unread(path), patients));
 		expect(error.code).toBe("data.wrong_columns");
-		expect(error.message).toMatch(/first line names the columns/);
+		expect(error.message).toMatch(/first line is a header/);
 		expect(JSON.stringify(error) + error.message).not.toMatch(/Secret|surgery/);
 	});
 
@@ -350,7 +350,7 @@ describe("a survey", () => {
 			["kind", 0],
 		]);
 		expect(summary.unseenClasses).toEqual(["it's"]);
-		expect(doubtful(summary)).toEqual(['all values of "x" lie beyond its public bounds']);
+		expect(doubtful(summary)).toEqual(['all values of "x" are outside its public bounds']);
 		const edge = file("edge.csv", "x,y,kind\n10,1,a\n11,3,a\n99,5,b\n");
 		expect(doubtful((await surveyed(unread(edge), small)).summary)).toEqual([
 			'the public bounds make all values of "x" the same',

@@ -267,7 +267,7 @@ describe("registering", () => {
 		await datasets.remove({ name: "old" });
 		const path = await file("excel.csv", "smoker,outcome", 8999, (row) => flagLine(row, ["FALSE", "TRUE"]));
 		const { warnings } = await datasets.add({ name: "old", path, description: flags });
-		expect(warnings).toContainEqual(expect.stringContaining("may have changed its part"));
+		expect(warnings).toContainEqual(expect.stringContaining("may have changed sides"));
 		expect(accounts.get("old")!.dealing).not.toBe(dealingOf(old));
 	});
 

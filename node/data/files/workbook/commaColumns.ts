@@ -1,6 +1,7 @@
 /**
- * Columns of a sheet in which some numbers are stored as texts with a comma. There the stored numbers are written
- * without a decimal mark, so that the texts alone decide the mark and cannot change the numbers.
+ * Finds worksheet columns in which some numbers are stored as text with a comma. Numeric cells of such a
+ * column are written without a decimal mark, so that the text cells alone determine the mark and cannot
+ * change the numeric ones.
  */
 import { columnsNamed } from "../../../../src/data/columnOrder.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";

@@ -1,4 +1,7 @@
-/** A workbook stores dates as numbers: only a cell's number format says which is which. */
+/**
+ * Converts numeric worksheet cells to text. Excel stores dates as numbers, and only the cell's number format
+ * identifies them.
+ */
 import { getFormatDateInfo, isDateFormat } from "numfmt";
 
 /** The text of a numeric cell: all its digits with a decimal point, or an ISO 8601 date or time. */

@@ -1,4 +1,4 @@
-/** A worksheet as CSV, so that it is read by the same code as every delimited text. */
+/** Converts a worksheet to CSV, so that workbooks share one parser with delimited text files. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { columnsNamed } from "../../../../src/data/columnOrder.ts";
 import { caseless } from "../../../../src/data/features/text.ts";

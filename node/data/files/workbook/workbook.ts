@@ -1,4 +1,7 @@
-/** What the sheets of an Excel workbook share: their names, strings and number formats (ECMA-376, part 1, 18). */
+/**
+ * Reads the workbook-level parts of an Excel file: sheet names, shared strings and number formats (ECMA-376,
+ * part 1, 18).
+ */
 import { posix } from "node:path";
 import { BINARY_WORKBOOK, wrongFormat, ZIP_ARCHIVE } from "../otherFormats.ts";
 import { Archive, damaged } from "./archive.ts";

@@ -1,6 +1,6 @@
 /**
- * A column of texts as the engine hands it out, turned into numbers. Each text is looked at once while it comes again and
- * again, as classes and categories do.
+ * Decodes a DuckDB text column to numeric codes. Repeated values, such as classes and categories, are decoded
+ * once and cached.
  */
 import type { Vector } from "@duckdb/node-bindings";
 import bindings from "@duckdb/node-bindings";

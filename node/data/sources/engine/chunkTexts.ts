@@ -1,4 +1,4 @@
-/** All texts of a column in a chunk, as the engine hands it out. */
+/** Copies a chunk of a DuckDB text column into JavaScript strings. */
 import type { Vector } from "@duckdb/node-bindings";
 import bindings from "@duckdb/node-bindings";
 import { CELL_BYTES, CELL_WORDS, POINTER_AT, SHORT_BYTES } from "../columns/textColumn.ts";

@@ -1,4 +1,4 @@
-/** A streamed pass of the engine over a table, which never ends early unnoticed. */
+/** Streams a table from DuckDB in chunks, and detects a stream that ends early. */
 import { type DuckDBResult, ResultReturnType } from "@duckdb/node-api";
 import type { DataChunk } from "@duckdb/node-bindings";
 import { AlthingError } from "../../../../crypto/error.ts";

@@ -1,8 +1,7 @@
 /**
- * DuckDB, locked down before it sees a record: it reads the paths of one data set and nothing else,
- * loads no extension that the site did not install, writes nothing, and its settings cannot be changed
- * back. The only statements it is given are those of this folder, never text from a job or a peer; the
- * lock is for the day when somebody finds a way around that.
+ * A sandboxed DuckDB instance, called the engine in this folder. It can read only one dataset's paths, loads
+ * only extensions that the operator installed, writes nothing, and has its configuration locked. It runs only
+ * the statements built in node/data, never text from a job or a peer, so the sandbox is defense in depth.
  */
 import { type DuckDBConnection, DuckDBInstance } from "@duckdb/node-api";
 

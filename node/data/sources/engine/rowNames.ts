@@ -43,5 +43,5 @@ export function describedColumns(
 }
 
 export function rowNamesWarning(name: string): string {
-	return `"${name}" is an unnamed column, and is ignored. It is empty, or taken for row names as R and pandas write them.`;
+	return `"${name}" is an unnamed column, and is ignored. It is either empty or appears to hold row names from R or pandas.`;
 }

@@ -1,4 +1,4 @@
-/** The cells of a table as texts, for finding out how they are written. */
+/** Reads a table's cells as text, for detecting number and date formats. */
 import bindings from "@duckdb/node-bindings";
 import type { SourceTexts } from "../../../../src/data/columns.ts";
 import { standInFor } from "../../../../src/data/formats/standIns.ts";

@@ -1,4 +1,7 @@
-/** The cells of a Postgres table, fetched as text, so that a table gives what its `COPY ... CSV` gives. */
+/**
+ * Decodes Postgres cells. They are fetched as text, so that a table reads the same as its `COPY ... CSV`
+ * export.
+ */
 import type { ReadColumn } from "../../../../src/data/features/cellCodes.ts";
 import { legacyRawCodeOf } from "../../files/legacyRawCode.ts";
 import { booleanCodeOf } from "../columns/booleanCells.ts";

@@ -67,15 +67,15 @@ export function explained(error: unknown, name: string): AlthingError {
 	const told = (kind: string, what: string) =>
 		new AlthingError(`data.${kind}`, `${name}: ${what}.`, { source: name, reason: code });
 	if (message.includes("does not support SSL"))
-		return told("untrusted_server", "the server does not offer TLS, which is required beyond this machine");
+		return told("untrusted_server", "the server does not offer TLS, which is required for remote hosts");
 	if (/CERT|SELF_SIGNED|ISSUER|ALTNAME/.test(code))
 		return told(
 			"untrusted_server",
-			`the server's certificate cannot be verified (${code}); name its authority in the credentials file`,
+			`the server's certificate cannot be verified (${code}); set certificateAuthority in the credentials file`,
 		);
 	if (/^28/.test(code) || code === "42501")
 		return told("access_refused", `the server refuses the role in the credentials file (SQLSTATE ${code})`);
-	if (/^[0-9A-Z]{5}$/.test(code)) return told("unreadable", `the server cannot answer (SQLSTATE ${code})`);
+	if (/^[0-9A-Z]{5}$/.test(code)) return told("unreadable", `the query failed (SQLSTATE ${code})`);
 	return told("unreachable", `the connection failed (${code || "it was closed"})`);
 }
 

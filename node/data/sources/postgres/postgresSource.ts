@@ -1,4 +1,4 @@
-/** Passes over a Postgres table through a server-side cursor, in one read-only transaction of one snapshot. */
+/** Streams a Postgres table through a server-side cursor, in a single read-only snapshot transaction. */
 
 import type { Socket } from "node:net";
 import type pg from "pg";

@@ -1,4 +1,7 @@
-/** JSON Lines, or one array of objects, as the engine reads them: every value as its text, like a cell of a CSV file. */
+/**
+ * Opens JSON Lines, or a JSON array of objects, as a DuckDB table. Every value is read as text, like a CSV
+ * cell.
+ */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { MAX_JSON_RECORD_BYTES } from "../../files/limits.ts";
 import { type LockedEngine, sqlText } from "../engine/lockedEngine.ts";
@@ -23,7 +26,7 @@ export async function jsonTable(
 	const explain = () =>
 		new AlthingError(
 			"data.malformed",
-			`Data file ${path} cannot be read as JSON Lines: it needs one object a line, each with the same keys. Correct it or export it again.`,
+			`Data file ${path} cannot be read as JSON Lines: it must have one object per line, each with the same keys. Correct it or export it again.`,
 			{ path },
 		);
 	const read = (options: string) =>

@@ -1,4 +1,4 @@
-/** A Parquet file, by path or address, as the engine reads it. */
+/** Opens a local or remote Parquet file as a DuckDB table. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type LockedEngine, sqlText } from "../engine/lockedEngine.ts";
 import { markingRowNames } from "../engine/rowNames.ts";
@@ -15,7 +15,7 @@ export async function parquetTable(engine: LockedEngine, location: string, name:
 	const explain = () =>
 		new AlthingError(
 			"data.unreadable",
-			`${name} cannot be read as Parquet: it is missing, damaged or no such file. Check it, and that the daemon's user may read it.`,
+			`${name} cannot be read as Parquet: it is missing, damaged or in another format. Check the file, and that the daemon's user can read it.`,
 			{ source: name },
 		);
 	const from = `read_parquet(${sqlText(location)}, ${NO_PATH_COLUMNS})`;

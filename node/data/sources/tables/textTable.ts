@@ -1,4 +1,4 @@
-/** A delimited text as the engine reads it, once its format is known. */
+/** Opens a delimited text file with a known dialect as a DuckDB table. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { unreadable } from "../../files/fileKind.ts";
 import { lineTooLong, MAX_LINE_BYTES } from "../../files/limits.ts";

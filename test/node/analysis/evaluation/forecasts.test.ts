@@ -124,9 +124,9 @@ it("goes by an earlier job, or by what the caller expects", async () => {
 it("says why there is none", async () => {
 	const why = async (node: Forecasts, keys: object, ceiling?: number) =>
 		(await node.make({ spec: { ...spec, ...keys }, ceiling }, as("admin"))).noForecast;
-	expect(await why(forecasts([trained(0.5, 0)]), {})).toContain("nothing public");
+	expect(await why(forecasts([trained(0.5, 0)]), {})).toContain("difficulty of the task is unknown");
 	expect(await why(forecasts([trained(0.9)]), { model: { kind: "softmax_regression" } })).toContain(
-		"nothing public",
+		"difficulty of the task is unknown",
 	);
 	expect(await why(forecasts(), { model: { ...spec.model, start: "0".repeat(64) } })).toContain(
 		"model.start",
@@ -137,7 +137,7 @@ it("says why there is none", async () => {
 		model: { kind: "softmax_regression" },
 		training: { ...spec.training, serverLearningRate: 1e-6 },
 	};
-	expect(await why(forecasts(), hopeless, 0.99)).toContain("no synthetic records");
+	expect(await why(forecasts(), hopeless, 0.99)).toContain("on any synthetic records");
 	const slow = forecasts([], () => Promise.reject(new AlthingError("workers.timeout", "too long")));
 	expect(await why(slow, {}, 0.9)).toContain("more than 100 s");
 });
@@ -145,8 +145,8 @@ it("says why there is none", async () => {
 it("takes a stand-in from the operator alone, and no registered file", async () => {
 	const standIn = join(folder, "link.csv");
 	await symlink(privateFile, standIn);
-	await expect(forecasts().make({ spec, standIn }, as("admin"))).rejects.toThrow("records of data set doses");
+	await expect(forecasts().make({ spec, standIn }, as("admin"))).rejects.toThrow("records of dataset doses");
 	await expect(forecasts().make({ spec, standIn: publicFile }, as("data_scientist"))).rejects.toThrow(
-		"role admin",
+		"admin role",
 	);
 });

@@ -161,7 +161,7 @@ describe("planning", () => {
 
 	it("knows no other data sets", async () => {
 		await expect(privacy.forecast({ dataset: "none", windowDays: 1 }, context)).rejects.toThrowError(
-			/no data set/,
+			/no dataset/,
 		);
 	});
 });
@@ -194,7 +194,7 @@ describe("an audit of a job on the node's own records", () => {
 
 	it("refuses records that a trainer holds, by its name", async () => {
 		await expect(privacy.audit({ ...params, dataset: "held" }, context)).rejects.toThrowError(
-			/data set held is held by trainer ward/,
+			/Dataset held is held by trainer ward/,
 		);
 	});
 

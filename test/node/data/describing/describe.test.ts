@@ -86,7 +86,7 @@ describe("althing data describe", () => {
 		expect(readFileSync(output, "utf8")).toBe(text);
 		for (const secret of ["Chirurgie", "Medizin", "50", "109", "999", "Name 1"])
 			expect(text).not.toMatch(new RegExp(`\\b${secret}\\b`));
-		expect(text).toContain("never from the records");
+		expect(text).toContain("Never use the records");
 		const proposed = parse(text);
 		expect(proposed).toMatchObject({
 			name: "patienten-2024",

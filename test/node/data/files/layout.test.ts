@@ -39,7 +39,7 @@ describe("blank-separated text", () => {
 	it("is refused where a line lacks a cell", async () => {
 		await expect(
 			tableIn(saved("age dose ill\n20 1.5 no\n31 yes\n17 0.5 no\n"), { description: patients }),
-		).rejects.toMatchObject(refusal("data.malformed", /line 3 has another number of cells/));
+		).rejects.toMatchObject(refusal("data.malformed", /line 3 has a different number of cells/));
 	});
 
 	it.each([
@@ -187,7 +187,7 @@ describe("row names", () => {
 	it("are not what decimal commas add to each record", async () => {
 		await expect(
 			tableIn(saved("age,dose,ill\n1,1,5,no\n2,2,5,yes\n"), { description: patients }),
-		).rejects.toMatchObject(refusal("data.malformed", /another number of cells/));
+		).rejects.toMatchObject(refusal("data.malformed", /a different number of cells/));
 	});
 });
 

@@ -63,7 +63,7 @@ it("never chooses among several sheets that may hold the table", async () => {
 	);
 	await expect(tableIn(path, { sheet: "Empty" })).rejects.toMatchObject({ code: "data.empty" });
 	await expect(tableIn(fixture("visits.csv"), { sheet: "Pilot" })).rejects.toMatchObject(
-		refusal("data.choose_sheet", /no Excel workbook/),
+		refusal("data.choose_sheet", /not an Excel workbook/),
 	);
 	expect((await tableIn(path, { sheet: "Pilot" })).rows).toHaveLength(2);
 });

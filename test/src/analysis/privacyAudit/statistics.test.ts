@@ -90,7 +90,7 @@ describe("Clopper-Pearson bounds", () => {
 	});
 
 	it("refuse counts and confidences that are none", () => {
-		expect(() => clopperPearsonUpper(11, 10, 0.05)).toThrowError(/no count/);
+		expect(() => clopperPearsonUpper(11, 10, 0.05)).toThrowError(/not a valid count/);
 		expect(() => clopperPearsonUpper(1, 10, 1)).toThrowError(/significance/);
 	});
 });
@@ -146,7 +146,9 @@ describe("the audit from one run", () => {
 	});
 
 	it("refuses results that are none", () => {
-		expect(() => oneRunPValue({ canaries: 10, guesses: 11, correct: 5 }, 1, 0)).toThrowError(/no result/);
+		expect(() => oneRunPValue({ canaries: 10, guesses: 11, correct: 5 }, 1, 0)).toThrowError(
+			/not a valid audit result/,
+		);
 		expect(() => oneRunEpsilonLower({ canaries: 10, guesses: 5, correct: 5 }, 0, 0)).toThrowError(
 			/significance/,
 		);

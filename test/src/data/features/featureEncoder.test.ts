@@ -119,7 +119,11 @@ describe("a description that names its columns", () => {
 	});
 
 	const wrong: [string, Record<string, unknown>, RegExp][] = [
-		["a fill value beyond the bounds", { a: { kind: "number", bounds: [0, 1], missing: 2 } }, /a: .*outside/],
+		[
+			"a fill value beyond the bounds",
+			{ a: { kind: "number", bounds: [0, 1], missing: 2 } },
+			/a: .*within the bounds/,
+		],
 		["bounds the wrong way round", { a: { kind: "number", bounds: [1, 0] } }, /columns: a: bounds: .*below/],
 		[
 			"no such day",
@@ -130,7 +134,7 @@ describe("a description that names its columns", () => {
 		["a word for both", { a: { kind: "yes-no", yes: ["no"] } }, /a: .*both yes and no/],
 		["an unknown key", { a: { kind: "number", bounds: [0, 1], least: 2 } }, /a: .*"least"/],
 		["no columns", {}, /columns: /],
-		["the label among them", { readmitted: { kind: "yes-no" } }, /"readmitted" has another use/],
+		["the label among them", { readmitted: { kind: "yes-no" } }, /"readmitted" is already used/],
 	];
 	it.each(wrong)("is refused with %s", (_, columns, message) => {
 		const parsed = datasetSchemaShape.safeParse({ ...written, features: { scale: "unit", columns } });
