@@ -1,9 +1,10 @@
 /** Every program that runs on shares: one line each. */
+
+import { largestGroupsUnderMpc, largestSiteUnderMpc } from "./garbled/programs/secretShared.ts";
 import type { Program } from "./program.ts";
 import { correlation } from "./programs/regression/correlation.ts";
 import { linearRegression } from "./programs/regression/linearRegression.ts";
 import { groupBy, histogram } from "./programs/statistics/groupBy.ts";
-import { largestGroupsUnderMpc, largestSiteUnderMpc } from "./programs/statistics/largest.ts";
 import { mean, variance } from "./programs/statistics/mean.ts";
 import { quantiles } from "./programs/statistics/quantiles.ts";
 import { sum } from "./programs/statistics/sum.ts";

@@ -11,12 +11,12 @@ import type { Program } from "../../program.ts";
 import type { Revealed } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { diverged } from "../common/resultWarnings.ts";
+import { requireNoPromise } from "./exactOnly.ts";
 import { CLASSIFIER_L2, IRLS_STEPS, logisticKeys, takesIrls, trainingInputs } from "./logisticKeys.ts";
 import { COEFFICIENT_BITS, largestFittedScore, type NewtonFit, newtonFit } from "./logisticNewton.ts";
 import { joinedRows, labeledRows } from "./logisticRows.ts";
 import { logisticTable } from "./logisticTable.ts";
 import { DIVERGED, largestScore, trained } from "./logisticTraining.ts";
-import { requireNoPromise } from "./promises.ts";
 import { featureNames, hasFullBatches, revealedByTraining, rowsOf, sharedRows } from "./trainingRecords.ts";
 
 const schema = z

@@ -18,8 +18,8 @@ import { SIGNED_BITS } from "../../circuit.ts";
 import type { Program } from "../../program.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { diverged } from "../common/resultWarnings.ts";
+import { requireNoPromise } from "./exactOnly.ts";
 import { areShorter, holdsAlways, shortRows } from "./lengthChecks.ts";
-import { requireNoPromise } from "./promises.ts";
 import {
 	batchRows,
 	FEATURE_BITS,

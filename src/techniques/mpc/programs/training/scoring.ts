@@ -15,6 +15,7 @@ import type { Program } from "../../program.ts";
 import { MAX_SHARED_ROWS, requireRoom, sharedRowCap } from "../../recordCaps.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { diverged } from "../common/resultWarnings.ts";
+import { requireNoPromise } from "./exactOnly.ts";
 import {
 	APPROXIMATE,
 	CLASSIFIER_L2,
@@ -28,7 +29,6 @@ import {
 import { largestFittedScore, newtonFit } from "./logisticNewton.ts";
 import { FINE_BITS, fineInputs, fineRows, labeledRows } from "./logisticRows.ts";
 import { DIVERGED, largestScore, trained } from "./logisticTraining.ts";
-import { requireNoPromise } from "./promises.ts";
 import {
 	FEATURE_BITS,
 	featureNames,

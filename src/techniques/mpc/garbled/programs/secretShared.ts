@@ -12,7 +12,7 @@ import type { GarbledProgram } from "../../garbled/program.ts";
 import { lanesFor, largestGroups } from "../../garbled/programs/largestGroups.ts";
 import { largestSite } from "../../garbled/programs/largestSite.ts";
 import type { Program, ProgramChoice } from "../../program.ts";
-import { capOf, groupCount } from "../common/recordGroups.ts";
+import { capOf, groupCount } from "../../programs/common/recordGroups.ts";
 
 /** All pairs of them are compared. */
 const MAX_COMPARED_GROUPS = 100;

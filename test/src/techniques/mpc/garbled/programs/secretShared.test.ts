@@ -2,9 +2,9 @@ import { describe, expect, it } from "vitest";
 import {
 	largestGroupsUnderMpc,
 	largestSiteUnderMpc,
-} from "../../../../../../src/techniques/mpc/programs/statistics/largest.ts";
+} from "../../../../../../src/techniques/mpc/garbled/programs/secretShared.ts";
 import { peopleRecords, population } from "../../../queries/recordsForTests.ts";
-import { runProgram } from "../clearProgram.ts";
+import { runProgram } from "../../programs/clearProgram.ts";
 
 const people = population(300);
 const sites = [people.slice(0, 100), people.slice(100, 140), people.slice(140, 240), people.slice(240)].map(
