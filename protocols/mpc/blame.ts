@@ -1,7 +1,7 @@
 /** Turns the error that stops a computation into an {@link End}, and decides whom it names. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import type { End } from "./contract.ts";
+import type { End } from "./messages.ts";
 
 /** Errors whose places broke the protocol, whatever the corrupt parties did: rounds continue without them. */
 const CERTAIN: readonly string[] = ["mpc.bad_input", "mpc.malformed"];

@@ -2,7 +2,7 @@
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { PersistedStep, RandomBytes } from "../contract.ts";
 import type { EffectCollector } from "../effects.ts";
-import type { MpcMessage } from "./messages.ts";
+import type { End, MpcMessage } from "./messages.ts";
 
 export interface MpcOptions {
 	readonly self: PeerId;
@@ -110,20 +110,6 @@ export type MpcOutput =
 	/** Nobody computes any more. @property by whoever ended it; its reason is its own word */
 	| ({ readonly kind: "ended"; readonly by: PeerId } & End)
 	| { readonly kind: "done" };
-
-/** Why a party computes no more. */
-export interface End {
-	readonly code: string;
-	readonly reason: string;
-	/** Where others broke the protocol, those who certainly did; undefined for a party that fails by itself. */
-	readonly cheaters?: readonly PeerId[] | undefined;
-	/** From whom nothing has come for long. */
-	readonly silent?: readonly PeerId[] | undefined;
-	/** The parties that restarted too often. They may be honest. */
-	readonly restarting?: readonly PeerId[] | undefined;
-	/** Whether somebody may know outputs, as far as the sender can tell. It then refuses to compute them again. */
-	readonly mayBeOpened?: boolean | undefined;
-}
 
 export type Collector = EffectCollector<MpcMessage, MpcTask, MpcOutput, PersistedStep>;
 export type Step = ReturnType<Collector["effects"]>;

@@ -1,8 +1,8 @@
 /** Wire messages among the parties of a computation on shares. */
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
-import type { End } from "./contract.ts";
 
 /** What does not fit travels as the blob, which takes some round trips more. */
 export const INLINE_BYTES = 512 * 1024;
@@ -63,6 +63,20 @@ export function encodeMpcMessage(message: MpcMessage): Uint8Array {
 /** @throws AlthingError `mpc.malformed` when the bytes are no message of this protocol. */
 export function decodeMpcMessage(encoded: Uint8Array): MpcMessage {
 	return decodeMessageOf("mpc", mpcMessageSchema, encoded, MAX_MESSAGE_BYTES);
+}
+
+/** The reason why a party has stopped computing. */
+export interface End {
+	readonly code: string;
+	readonly reason: string;
+	/** The parties that certainly broke the protocol, possibly none; undefined if the sender failed on its own. */
+	readonly cheaters?: readonly PeerId[] | undefined;
+	/** The parties that have sent nothing for a long time. */
+	readonly silent?: readonly PeerId[] | undefined;
+	/** The parties that restarted too often. They may be honest. */
+	readonly restarting?: readonly PeerId[] | undefined;
+	/** Whether, as far as the sender knows, a party may have the outputs. The sender then refuses to recompute them. */
+	readonly mayBeOpened?: boolean | undefined;
 }
 
 /** The message that announces an end. Canonical CBOR has no undefined values, so absent fields are left out. */

@@ -15,7 +15,7 @@ import {
 	Pace,
 	restoredState,
 } from "../../decision/index.ts";
-import type { End } from "../contract.ts";
+import type { End } from "../messages.ts";
 
 /** The reasons to exclude a participant. Only one that cheated counts as one of the corrupt. */
 export const WHY_GONE = ["cheated", "restarted", "left"] as const;

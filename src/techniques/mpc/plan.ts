@@ -11,7 +11,7 @@ import { thresholdAmong } from "../../../crypto/mpc/fields/setKeys.ts";
 import { withNames } from "../../data/features/featureColumns.ts";
 import { knownShares, type Participation } from "../../jobs/participation.ts";
 import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
-import { gaussian, type PrivacyEvent } from "../../privacy/accounting/events.ts";
+import { gaussian } from "../../privacy/accounting/events.ts";
 import { planNoiseShares, slackDelta } from "../../privacy/noiseShares.ts";
 import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
 import { withCaveats } from "./caveats.ts";
@@ -34,39 +34,7 @@ import { sizedJob } from "./recordCaps.ts";
 import { readResult } from "./result.ts";
 import { programOf, type ResolvedMpcJob } from "./specification.ts";
 import { type NoisedVector, StageCircuit } from "./stageCircuit.ts";
-
-export interface NoiseShare extends NoisedVector {
-	/** Standard deviation of each party's share, in units of the vector. */
-	readonly sigmaLocal: number;
-}
-
-interface PlannedStage {
-	/** SHA-256 of the circuit. */
-	readonly hash: Uint8Array;
-	readonly noise: readonly NoiseShare[];
-	/** What its outputs cost a record; undefined where nothing is promised, or nothing of the records opened. */
-	readonly event: PrivacyEvent | undefined;
-	/** Charged to delta beside it. */
-	readonly extraDelta: number;
-	/** Its memory, in elements of vectors. */
-	readonly elements: number;
-	/** Of the largest message to one party. */
-	readonly largestTurn: number;
-	/** Memory that it takes beside its vectors. */
-	readonly libraryBytes?: number;
-}
-
-export interface MpcPlan {
-	/** Those that compute: all participants, or a committee of them. */
-	readonly parties: number;
-	/** Those that bring records. */
-	readonly contributors: number;
-	/** Parties that learn nothing together, and are found out when they cheat, which either of two is not. */
-	readonly threshold: number;
-	readonly stages: readonly PlannedStage[];
-	/** The largest public size among the participants, which caps that the job does not state follow (recordCaps.ts). */
-	readonly largestSize?: number | undefined;
-}
+import type { MpcPlan, PlannedStage } from "./stagePlan.ts";
 
 /**
  * @throws AlthingError `job.too_few_parties`, `job.too_many_corrupt`, `mpc.malformed_program`, `mpc.number_too_large`,

@@ -5,7 +5,15 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { publicSizeOf, recordCap } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
-import type { MpcJob } from "./specification.ts";
+import type { ProgramChoice } from "./program.ts";
+
+/** The keys of a job that determine its caps. */
+interface CappedJob {
+	readonly technique: string;
+	readonly privacy: { readonly mechanism: string };
+	readonly data: { readonly set: string; readonly records?: number | undefined };
+	readonly program: ProgramChoice;
+}
 
 export interface RecordCap {
 	/** Its path in the job file. */
@@ -57,7 +65,7 @@ function capKeys({
 	privacy,
 	data,
 	program,
-}: MpcJob): (CapKey & { readonly stated: number | undefined })[] {
+}: CappedJob): (CapKey & { readonly stated: number | undefined })[] {
 	const onlyAdds = privacy.mechanism !== "none" || technique === "homomorphic_encryption";
 	if (onlyAdds || data.records !== undefined) return [];
 	const keys = program as CapKeys;
@@ -69,14 +77,14 @@ function capKeys({
 }
 
 /** The caps that a job states. */
-export function recordCaps(spec: MpcJob): RecordCap[] {
+export function recordCaps(spec: CappedJob): RecordCap[] {
 	return capKeys(spec).flatMap(({ key, stated }) =>
 		stated === undefined ? [] : [{ key: `program.${key}`, records: stated }],
 	);
 }
 
 /** Whether a cap of the job follows from the public sizes that its participants declare. */
-export function followsSizes(spec: MpcJob): boolean {
+export function followsSizes(spec: CappedJob): boolean {
 	return capKeys(spec).some(({ stated }) => stated === undefined);
 }
 
@@ -84,7 +92,7 @@ export function followsSizes(spec: MpcJob): boolean {
  * The job with every cap filled in, for circuits, inputs and results.
  * @throws AlthingError `policy.many_records` if the largest participant is above the limit of the program
  */
-export function sizedJob<Job extends MpcJob>(
+export function sizedJob<Job extends CappedJob>(
 	spec: Job,
 	sizes: { readonly largestSize?: number | undefined },
 ): Job {
@@ -100,7 +108,7 @@ export function sizedJob<Job extends MpcJob>(
 	return { ...spec, program };
 }
 
-function aboveLimit({ program }: MpcJob, publicSize: number, limit: number): string {
+function aboveLimit({ program }: CappedJob, publicSize: number, limit: number): string {
 	return `${program.name} takes at most ${limit} records per organization, and a dataset has a public size of ${publicSize}; register a smaller dataset`;
 }
 
@@ -108,7 +116,7 @@ function aboveLimit({ program }: MpcJob, publicSize: number, limit: number): str
  * The refusal of an organization whose public size exceeds a cap. It depends on neither the exact number of records nor
  * on how many of them match `where`.
  */
-export function aboveCaps(spec: MpcJob, own: OwnRecords): Unfit | undefined {
+export function aboveCaps(spec: CappedJob, own: OwnRecords): Unfit | undefined {
 	const publicSize = publicSizeOf(own);
 	const limit = Math.min(...capKeys(spec).map((one) => one.limit));
 	if (publicSize > limit) return { code: "policy.many_records", reason: aboveLimit(spec, publicSize, limit) };
@@ -128,7 +136,7 @@ export function aboveCaps(spec: MpcJob, own: OwnRecords): Unfit | undefined {
  * @param records exact number at this organization
  * @throws AlthingError `mpc.many_records`
  */
-export function requireWithinCaps(spec: MpcJob, records: number): void {
+export function requireWithinCaps(spec: CappedJob, records: number): void {
 	for (const cap of recordCaps(spec)) requireRoom(records, cap);
 }
 

@@ -14,7 +14,7 @@ import { alignmentOf as alignmentFor } from "../psi/alignment.ts";
 import { comparisonBytes } from "../psi/keyRecords.ts";
 import { namedColumns } from "../queries/namedColumns.ts";
 import { mpcDisclosure } from "./disclosure.ts";
-import { type MpcPlan, planMpc } from "./plan.ts";
+import { planMpc } from "./plan.ts";
 import { presentProgram } from "./presentation.ts";
 import { aboveCaps } from "./recordCaps.ts";
 import {
@@ -25,6 +25,7 @@ import {
 	type ResolvedMpcJob,
 	requireConsistent,
 } from "./specification.ts";
+import type { MpcPlan } from "./stagePlan.ts";
 
 /** Programs that train a model. Like other training jobs, they do not count as queries. */
 const TRAINING_PROGRAMS: ReadonlySet<string> = new Set([

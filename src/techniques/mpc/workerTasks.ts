@@ -7,10 +7,10 @@ import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
 import { garbledProgramOf } from "./garbled/plan.ts";
-import type { MpcPlan, NoiseShare } from "./plan.ts";
 import { requireWithinCaps, sizedJob } from "./recordCaps.ts";
 import { programOf, type ResolvedMpcJob } from "./specification.ts";
 import { NOISE } from "./stageCircuit.ts";
+import type { MpcPlan, NoiseShare } from "./stagePlan.ts";
 
 type Job = LocalJob<ResolvedMpcJob, MpcPlan>;
 

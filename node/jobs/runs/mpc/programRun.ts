@@ -1,8 +1,9 @@
 /** Programs of several parties as runs: on shares, as garbled circuits, or under encryption. */
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { type MpcPlan, placesOf, resultOf } from "../../../../src/techniques/mpc/plan.ts";
+import { placesOf, resultOf } from "../../../../src/techniques/mpc/plan.ts";
 import { sizedJob } from "../../../../src/techniques/mpc/recordCaps.ts";
 import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
+import type { MpcPlan } from "../../../../src/techniques/mpc/stagePlan.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import type { RunKind } from "../run.ts";
 import { computationRuns } from "./mpcRun.ts";

@@ -5,7 +5,8 @@ import { MAX_KEY_PARTS, provenBytes } from "../../../../crypto/homomorphic/share
 import type { Participation } from "../../../jobs/participation.ts";
 import type { Circuit } from "../../mpc/circuit.ts";
 import { requireNoised } from "../../mpc/noiseCheck.ts";
-import { circuitsOf, type MpcPlan, type WrittenStage, withNoise } from "../../mpc/plan.ts";
+import { circuitsOf, type WrittenStage, withNoise } from "../../mpc/plan.ts";
+import type { MpcPlan } from "../../mpc/stagePlan.ts";
 import { ciphertextCount } from "./numbers.ts";
 import type { ResolvedSumsJob } from "./specification.ts";
 

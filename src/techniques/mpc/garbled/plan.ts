@@ -5,8 +5,8 @@ import { booleanCircuitHash } from "../../../../crypto/mpc/circuits/circuit.ts";
 import { LABEL_BYTES } from "../../../../crypto/mpc/circuits/labelHash.ts";
 import { scheduleOf } from "../../../../crypto/mpc/circuits/schedule.ts";
 import type { Participation } from "../../../jobs/participation.ts";
-import type { MpcPlan } from "../plan.ts";
-import type { ResolvedMpcJob } from "../specification.ts";
+import type { ProgramChoice } from "../program.ts";
+import type { MpcPlan } from "../stagePlan.ts";
 import { ALL_GARBLED_PROGRAMS } from "./allPrograms.ts";
 import type { GarbledProgram } from "./program.ts";
 import { type PartyCount, ProgramCircuit, type WrittenCircuit } from "./programCircuit.ts";
@@ -17,19 +17,25 @@ const CORRUPT = { 2: 0, 3: 1 } as const;
 /** Of memory, for a gate however many lanes it has, and its place in the order. */
 const BYTES_PER_GATE = 500;
 
-export function garbledProgramOf({ program: { name } }: Pick<ResolvedMpcJob, "program">): GarbledProgram {
+/** The keys of a job that determine its garbled circuit. */
+interface GarbledJob {
+	readonly program: ProgramChoice;
+	readonly data: { readonly from?: readonly string[] | undefined };
+}
+
+export function garbledProgramOf({ program: { name } }: Pick<GarbledJob, "program">): GarbledProgram {
 	// The schema knows no others.
 	return ALL_GARBLED_PROGRAMS.find((program) => program.name === name) as GarbledProgram;
 }
 
-export function writtenCircuit(spec: ResolvedMpcJob, parties: number): WrittenCircuit {
+export function writtenCircuit(spec: GarbledJob, parties: number): WrittenCircuit {
 	const circuit = new ProgramCircuit(spec.data.from?.length ?? parties, parties as PartyCount);
 	garbledProgramOf(spec).write(spec.program, circuit);
 	return circuit.written();
 }
 
 /** @throws AlthingError `job.invalid`, `job.too_many_corrupt` */
-export function planGarbled(spec: ResolvedMpcJob, { participants, corruption }: Participation): MpcPlan {
+export function planGarbled(spec: GarbledJob, { participants, corruption }: Participation): MpcPlan {
 	if (participants !== 2 && participants !== 3)
 		throw new AlthingError(
 			"job.invalid",

@@ -1,15 +1,11 @@
 /** How much the parties of a garbled computation say to each other, from the circuit alone. */
-import { pieceLengths, SUMS } from "../../../../crypto/mpc/circuits/garbling.ts";
+import { pieceLengths } from "../../../../crypto/mpc/circuits/garbling.ts";
 import { LABEL_BYTES } from "../../../../crypto/mpc/circuits/labelHash.ts";
 import { COLUMNS, choicesBytes } from "../../../../crypto/mpc/circuits/transfer/correlatedTransfer.ts";
 import { ELEMENT_BYTES } from "../../../../crypto/primitives/ristretto255.ts";
 import { packedBytes } from "./execution/bits.ts";
-import { DIGEST_BYTES, heldNumbers, lanesIn } from "./execution/messages.ts";
+import { DIGEST_BYTES, heldNumbers, lanesIn, MASK_BYTES, VOUCHING_BYTES } from "./execution/messages.ts";
 import { EVALUATOR, GARBLERS, type WrittenCircuit } from "./programCircuit.ts";
-
-/** Of what a garbler sends before the labels of inputs among three: hashes that vouch for the other's, and masks of sums. */
-export const VOUCHING_BYTES = 2 * SUMS * LABEL_BYTES;
-export const MASK_BYTES = SUMS * LABEL_BYTES;
 
 /** By turn and place, the bytes that a party sends to all others together, before results are told. */
 export function bytesByTurn(written: WrittenCircuit): readonly (readonly number[])[] {

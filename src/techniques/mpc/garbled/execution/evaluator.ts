@@ -7,7 +7,6 @@ import { sha256 } from "../../../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../../../crypto/primitives/random.ts";
 import type { Exchange } from "../../execution/openings.ts";
 import { EVALUATOR, firstMask, GARBLERS, type Garbler, type WrittenCircuit } from "../programCircuit.ts";
-import { MASK_BYTES, VOUCHING_BYTES } from "../traffic.ts";
 import { packed, packedBytes, unpacked } from "./bits.ts";
 import { bitsOf } from "./labels.ts";
 import {
@@ -19,12 +18,14 @@ import {
 	heldNumbers,
 	joined,
 	lanesIn,
+	MASK_BYTES,
 	NOTHING,
 	type OwnNumbers,
 	otherGarbling,
 	outputLabels,
 	ownBits,
 	sized,
+	VOUCHING_BYTES,
 } from "./messages.ts";
 
 const SILENCE = [NOTHING, NOTHING, NOTHING];

@@ -5,7 +5,6 @@ import { hashFields, sha256 } from "../../../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../../../crypto/primitives/random.ts";
 import type { Exchange } from "../../execution/openings.ts";
 import { EVALUATOR, firstMask, GARBLERS, type Garbler, type WrittenCircuit } from "../programCircuit.ts";
-import { MASK_BYTES, VOUCHING_BYTES } from "../traffic.ts";
 import { packedBytes, unpacked } from "./bits.ts";
 import { hashesOf } from "./labels.ts";
 import {
@@ -17,11 +16,13 @@ import {
 	heldNumbers,
 	joined,
 	lanesIn,
+	MASK_BYTES,
 	NOTHING,
 	type OwnNumbers,
 	outputHashes,
 	ownBits,
 	sized,
+	VOUCHING_BYTES,
 } from "./messages.ts";
 
 /**

@@ -3,8 +3,8 @@
 import { AlthingError } from "../../../../../crypto/error.ts";
 import { forEachChunk } from "../../../../../crypto/masking/maskStream.ts";
 import type { BooleanCircuit } from "../../../../../crypto/mpc/circuits/circuit.ts";
-import type { Evaluation, Garbling } from "../../../../../crypto/mpc/circuits/garbling.ts";
-import type { LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
+import { type Evaluation, type Garbling, SUMS } from "../../../../../crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES, type LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
 import { hashFields } from "../../../../../crypto/primitives/hash.ts";
 import type { Garbler, WrittenCircuit } from "../programCircuit.ts";
 import { bitRows } from "./bits.ts";
@@ -13,6 +13,10 @@ import { hashesOf } from "./labels.ts";
 export const NOTHING = new Uint8Array();
 /** Of a hash of many bytes, and of a seed. */
 export const DIGEST_BYTES = 32;
+/** Among three parties, the size of a garbler's hashes that vouch for the other garbler's input labels. */
+export const VOUCHING_BYTES = 2 * SUMS * LABEL_BYTES;
+/** Among three parties, the size of the labels that mask a garbler's label sums. */
+export const MASK_BYTES = SUMS * LABEL_BYTES;
 
 /** By name: whole numbers from 0. */
 export type OwnNumbers = Readonly<Record<string, Float64Array>>;

@@ -5,19 +5,18 @@
  * observed, the curve is the product of 1 - d / n up to each time (Kaplan and Meier 1958). Numbers at risk and of events
  * are not opened, but the curves are, to a thousandth: below about a thousand records, their steps reveal these numbers.
  */
-import { z } from "zod";
 import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { normalTail } from "../../../../privacy/accounting/numerics/normal.ts";
-import { categoricalSchema, columnName } from "../../../queries/spec.ts";
 import { countInputs } from "../../arithmetic/bounds.ts";
 import { indices } from "../../arithmetic/matrices.ts";
 import type { Opened, Program } from "../../program.ts";
 import { type Revealed, ROUNDING_TRACE } from "../../revealed.ts";
 import type { Spread } from "../common/noiseSpread.ts";
-import { capOf, groupKeys } from "../common/recordGroups.ts";
+import { capOf } from "../common/recordGroups.ts";
 import { noisedCurves } from "./noisedSurvival.ts";
 import { CURVE_BITS, MAX_AMBIGUITY, openCurves, surplusBits, TEST_BITS } from "./survivalCircuit.ts";
 import { gridOf, groupsOf, siteEnds } from "./survivalGrid.ts";
+import { type SurvivalChoice, survivalSchema } from "./survivalKeys.ts";
 import {
 	ambiguousOrder,
 	COARSE_STEPS,
@@ -28,28 +27,6 @@ import {
 	unknownMedians,
 } from "./survivalWarnings.ts";
 
-const MAX_INTERVALS = 512;
-
-const schema = z
-	.strictObject({
-		name: z.literal("survival"),
-		time: columnName.describe("column with the time until the event, or until the record was last observed"),
-		until: z
-			.number()
-			.positive()
-			.describe(
-				"last time of the curves and the test; records that are observed for longer are censored there",
-			),
-		step: z.number().positive().default(1).describe("the curves are shown at 0, step, 2 step and so on"),
-		event: z
-			.strictObject({ column: columnName, equals: z.union([z.string().min(1).max(200), z.number()]) })
-			.describe("what says that the event has happened; all other records were still without it"),
-		by: categoricalSchema.optional().describe("a curve for each; two are compared by the log-rank test"),
-		...groupKeys,
-	})
-	.refine(({ until, step }) => until / step < MAX_INTERVALS, `at most ${MAX_INTERVALS} intervals`);
-export type SurvivalChoice = z.infer<typeof schema>;
-
 /** Noise is added to whole numbers: so many stand for one record. */
 const UNITS = 1024;
 /** With fewer, the log-rank test of a small subset loses its second digit. */
@@ -58,7 +35,7 @@ const MIN_SURPLUS_BITS = 5;
 export const survival: Program<SurvivalChoice> = {
 	name: "survival",
 	summary: "Kaplan-Meier curves, and the log-rank test between two groups",
-	schema,
+	schema: survivalSchema,
 	field: "p127",
 	stages: (choice) => [
 		(circuit) => {

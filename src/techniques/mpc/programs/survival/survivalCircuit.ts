@@ -7,8 +7,8 @@ import { Numbers } from "../../arithmetic/numbers.ts";
 import { prefixProducts, prefixSums } from "../../arithmetic/prefixes.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { capOf } from "../common/recordGroups.ts";
-import type { SurvivalChoice } from "./survival.ts";
 import { gridOf, groupsOf } from "./survivalGrid.ts";
+import type { SurvivalChoice } from "./survivalKeys.ts";
 
 const WORKING_BITS = 23;
 export const CURVE_BITS = 10;

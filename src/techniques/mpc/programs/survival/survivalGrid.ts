@@ -3,7 +3,7 @@
  * the product up to cell k is the curve at k widths. Within a cell, events count before censorings.
  */
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import type { SurvivalChoice } from "./survival.ts";
+import type { SurvivalChoice } from "./survivalKeys.ts";
 
 /** An exact job divides its steps until all groups together have about this many cells. */
 const WANTED_CELLS = 256;

@@ -2,7 +2,7 @@ import { AlthingError } from "../../../../../crypto/error.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 
 /** @throws AlthingError `job.invalid` for a program that has no noise for what it opens */
-export function requireNoPromise({ isPrivate }: StageCircuit, program: string): void {
+export function requireExactJob({ isPrivate }: StageCircuit, program: string): void {
 	if (isPrivate)
 		throw new AlthingError(
 			"job.invalid",

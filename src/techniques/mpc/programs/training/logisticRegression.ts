@@ -11,7 +11,7 @@ import type { Program } from "../../program.ts";
 import type { Revealed } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { diverged } from "../common/resultWarnings.ts";
-import { requireNoPromise } from "./exactOnly.ts";
+import { requireExactJob } from "./exactOnly.ts";
 import { CLASSIFIER_L2, IRLS_STEPS, logisticKeys, takesIrls, trainingInputs } from "./logisticKeys.ts";
 import { COEFFICIENT_BITS, largestFittedScore, type NewtonFit, newtonFit } from "./logisticNewton.ts";
 import { joinedRows, labeledRows } from "./logisticRows.ts";
@@ -34,7 +34,7 @@ export const logisticRegression: Program<Choice> = {
 	field: "p127",
 	stages: (choice, description) => [
 		(circuit) => {
-			requireNoPromise(circuit, "logistic_regression");
+			requireExactJob(circuit, "logistic_regression");
 			const width = featureNames(choice, description).length + 1;
 			if (takesIrls(circuit, choice, width, estimatesLikelihood(choice) ? 2 : 1))
 				openFits(circuit, choice, width);

@@ -18,7 +18,7 @@ import { SIGNED_BITS } from "../../circuit.ts";
 import type { Program } from "../../program.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { diverged } from "../common/resultWarnings.ts";
-import { requireNoPromise } from "./exactOnly.ts";
+import { requireExactJob } from "./exactOnly.ts";
 import { areShorter, holdsAlways, shortRows } from "./lengthChecks.ts";
 import {
 	batchRows,
@@ -77,7 +77,7 @@ export const perceptron: Program<Choice> = {
 	field: "p127",
 	stages: (choice, description) => [
 		(circuit) => {
-			requireNoPromise(circuit, "perceptron");
+			requireExactJob(circuit, "perceptron");
 			const { hidden, outputs, isBounded } = trained(circuit, choice, description);
 			circuit.output("isBounded", isBounded.vector);
 			circuit.output("hidden", nearest(hidden.times(isBounded), OPENED_BITS).vector);

@@ -15,7 +15,7 @@ import type { Program } from "../../program.ts";
 import { MAX_SHARED_ROWS, requireRoom, sharedRowCap } from "../../recordCaps.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { diverged } from "../common/resultWarnings.ts";
-import { requireNoPromise } from "./exactOnly.ts";
+import { requireExactJob } from "./exactOnly.ts";
 import {
 	APPROXIMATE,
 	CLASSIFIER_L2,
@@ -72,7 +72,7 @@ export const scoring: Program<Choice> = {
 	field: "p127",
 	stages: (choice, description) => [
 		(circuit) => {
-			requireNoPromise(circuit, "scoring");
+			requireExactJob(circuit, "scoring");
 			const width = featureNames(choice, description).length + 1;
 			const { rows, scores } = takesIrls(circuit, { ...choice, heldOut: 0 }, width, 1)
 				? accurateScores(circuit, choice, width)
