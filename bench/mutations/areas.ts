@@ -65,9 +65,12 @@ export const AREAS: Readonly<Record<string, Area>> = {
 	},
 	"minimum-records": {
 		files: Object.fromEntries(
-			["regression/columnSums", "statistics/largest", "statistics/groupSums", "survival/survivalCircuit"].map(
-				(program) => [`src/techniques/mpc/programs/${program}.ts`, /^BigInt/],
-			),
+			[
+				"programs/regression/columnSums",
+				"garbled/programs/secretShared",
+				"programs/statistics/groupSums",
+				"programs/survival/survivalCircuit",
+			].map((program) => [`src/techniques/mpc/${program}.ts`, /^BigInt/]),
 		),
 		edgeTests: ["test/limits/minimumRecords.test.ts"],
 		otherTests: [

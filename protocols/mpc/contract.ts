@@ -1,4 +1,4 @@
-/** What a computation on shares is given, what it asks of its surroundings and what it tells them. */
+/** The options, tasks and outputs of the {@link MpcJob} state machine. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { PersistedStep, RandomBytes } from "../contract.ts";
 import type { EffectCollector } from "../effects.ts";

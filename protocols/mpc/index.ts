@@ -1,13 +1,13 @@
 /**
- * Computing on shares: organizations work out a result of all their records together, and none of them sees anything
- * else. This is one party's side of it: which attempt at a stage all are in, whose turn it is, what is stored before it
- * counts, and who learns the outputs. The vectors are elsewhere (src/techniques/mpc/execution).
+ * Secure multi-party computation (MPC), from the side of one party. These state machines synchronize the
+ * parties on one attempt at each stage, exchange messages in turns, store shares before opening them, and
+ * deliver the outputs. The arithmetic is in src/techniques/mpc/execution.
  *
  * ```ts
  * const job = new MpcJob({ self, parties, stages, planHash, recipients, ... });
  * perform(job.start(now));
  * perform(job.receive(from, decodeMpcMessage(bytes), now, blob));
- * // on output { kind: "opened", result }: what this party learned; on { kind: "done" }: the end
+ * Output { kind: "opened", result } carries what this party learned; { kind: "done" } ends the job.
  * ```
  */
 export type { MpcOptions, MpcOutput, MpcTask, MpcTaskResult } from "./contract.ts";

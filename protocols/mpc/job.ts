@@ -1,4 +1,7 @@
-/** One party of a computation on shares: brings all parties to one attempt at each stage, and its outputs to whom they are for. */
+/**
+ * One party of an MPC computation. It agrees with the others on one attempt per stage and delivers the
+ * outputs to their recipients.
+ */
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { hashFields, sha256 } from "../../crypto/primitives/hash.ts";
@@ -122,7 +125,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	receive(from: PeerId, message: MpcMessage, _nowMs: number, blob?: Uint8Array): Step {
 		const out = this.#collector();
 		if (!this.#isParty(from)) {
-			const what = `${from} takes no part in the computation of job ${this.#options.jobId}`;
+			const what = `${from} is not a party to the computation of job ${this.#options.jobId}`;
 			out.fault({ peer: from, code: "mpc.stranger", message: what, proof: false });
 			return out.effects();
 		}
@@ -246,7 +249,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 
 	#onReady(out: Collector, from: PeerId, { stage, plan, nonce, session, asks }: MessageOf<"ready">): void {
 		if (!equalBytes(plan, this.#options.planHash)) {
-			const message = `${from} would compute something else: its program, the participants or the job differ from ours`;
+			const message = `${from} has a different plan: its program, participants or job differ from this node's`;
 			this.#giveUp(
 				out,
 				new AlthingError("mpc.other_program", message, { places: [this.#options.parties.indexOf(from)] }),
@@ -380,7 +383,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		const { session } = this.#turns as Turns;
 		for (const place of liars) {
 			const peer = this.#options.parties[place] as PeerId;
-			const message = `${peer} sent wrong shares, which made no difference`;
+			const message = `${peer} sent wrong shares, which did not affect the result`;
 			out.fault({ peer, code: "mpc.wrong_share", message, proof: false });
 		}
 		const paid = attempt === undefined ? {} : { attempt };
@@ -443,7 +446,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		const other = storing.find(differs);
 		if (other !== undefined) {
 			// A third party may have sent the two different messages, so nobody is named as the cheater.
-			const message = `${other} reports another state than this organization's, though every message was valid. Any party may have caused that.`;
+			const message = `${other} reports a different state from this organization's, though every message was valid. Any party may have caused that.`;
 			this.#giveUp(out, new AlthingError("mpc.other_state", message, { places: [] }));
 			return;
 		}
@@ -646,7 +649,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		if (bytes !== undefined) return bytes;
 		throw new AlthingError(
 			"mpc.lost_state",
-			`a result of this computation, ${toHex(hash).slice(0, 12)}, is damaged or gone on this node's disk`,
+			`result ${toHex(hash).slice(0, 12)} of this computation is damaged or missing on this node's disk`,
 		);
 	}
 

@@ -1,4 +1,4 @@
-/** Wire messages among the parties of a computation on shares. */
+/** Wire messages between the parties of an MPC computation. */
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";

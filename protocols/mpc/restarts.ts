@@ -58,7 +58,8 @@ export class RestartCount {
 				? `${afterInputs} times after inputs were shared, and ${MAX_RESTARTS_AFTER_INPUTS} are allowed`
 				: all.length > MAX_RESTARTS && `${all.length} times, and ${MAX_RESTARTS} are allowed`;
 		if (excess === false) return undefined;
-		const advice = "Its node keeps crashing or it cheats: find out which before you run a job with it again.";
+		const advice =
+			"Its node keeps crashing or is cheating. Find out which before you run another job with it.";
 		return { peer, reason: `${peer} restarted one stage of the computation ${excess}. ${advice}` };
 	}
 }

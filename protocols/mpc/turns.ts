@@ -1,4 +1,7 @@
-/** One attempt at a stage: all parties speak in turns, and nobody goes on before it has heard everybody. */
+/**
+ * The synchronous turns of one attempt at a stage. A party starts the next turn only after it has heard from
+ * all others.
+ */
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Collector } from "./contract.ts";

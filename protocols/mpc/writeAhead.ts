@@ -1,4 +1,7 @@
-/** What a party writes durably: its shares before it says that it has them, and that all have. */
+/**
+ * Write-ahead records of an MPC computation. A party stores its shares before it announces them, and records
+ * when all parties have done so.
+ */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -69,7 +72,7 @@ function decodeWriteAhead(record: Uint8Array): MpcPromise {
 }
 
 function badRecord(): AlthingError {
-	return new AlthingError("mpc.bad_record", "a journal record of a computation on shares cannot be read");
+	return new AlthingError("mpc.bad_record", "a journal record of an MPC computation cannot be read");
 }
 
 /** Where the records leave a party. */

@@ -68,7 +68,7 @@ const EDGES: Record<string, Edge[]> = {
 			"the minimum of joined records",
 			500,
 			501,
-			/above data.records/,
+			/must not exceed data.records/,
 			(minimumRecords) => job("mpc-joined-correlation", { program: { minimumRecords } }),
 		],
 		[

@@ -1,8 +1,9 @@
 /**
- * What becomes of a round whose computation failed: all that take part decide on it (protocols/decision), so that nobody
- * computes on with other parties than the rest. A party that broke the protocol, restarted too often or has been silent for
- * long is excluded if this party found that out itself, or if more say so than may be corrupt. A party that cannot
- * continue says so itself. Where nobody can be named, the round begins again in another order, a few times.
+ * Recovery from an aborted round. All participants decide the outcome by BFT consensus (protocols/decision),
+ * so they continue with the same set of parties. A party that broke the protocol, restarted too often or
+ * stayed silent is excluded if this party observed that itself, or if more parties report it than may be
+ * corrupt. A party that cannot continue announces that itself. If no party can be blamed, the round is
+ * repeated in a different order, a limited number of times.
  */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** What rounds on shares are given, what they ask of their surroundings and what they tell them. */
+/** The options, tasks and outputs of the {@link MpcRounds} state machine. */
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";

@@ -1,4 +1,4 @@
-/** Messages of rounds on shares: those of a round's computation, and of the decision on what becomes of a failed one. */
+/** Wire messages of MPC rounds: those of a round's computation, and those of the consensus after an abort. */
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { type DecisionMessage, decisionMessageSchema } from "../../decision/index.ts";

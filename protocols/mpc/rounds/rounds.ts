@@ -1,9 +1,10 @@
 /**
- * One party of a job whose rounds are computed on shares: each round is a computation of its own, what it opens makes the
- * common state that the next one starts from, and everybody works that out alike.
+ * One party of a job with many rounds under MPC. Each round is a separate computation. Every party derives
+ * the next global state from its outputs in the same way.
  *
- * The computation of the last round is kept until all parties have gone on from it: who missed what it opened asks. One
- * that fails begins again, without whoever broke the protocol if that can be told (aftermath.ts).
+ * The previous round's computation is kept until all parties have moved on, so that a party that missed its
+ * outputs can request them. A failed round is repeated, without the cheater if one can be identified
+ * (abortRecovery.ts).
  */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -59,11 +60,11 @@ const AFTERMATH = "aftermath";
 const AFTERMATH_TICK_MS = 250;
 const LEFT_BEHIND = {
 	code: "mpc.left_behind",
-	reason: "the others went on without this organization, from which nothing had come for an hour",
+	reason: "the others continued without this organization after it sent nothing for an hour",
 };
 const LACKS_RESULT = {
 	code: "mpc.left_behind",
-	reason: "the others went on from a result of which this organization did not get everybody's shares",
+	reason: "the others continued from a result for which this organization did not receive all shares",
 };
 /** Of a round that fails without anybody to blame. */
 const MAX_REPEATS = 3;
@@ -384,9 +385,9 @@ export class MpcRounds
 		const [code, reason] = of.job.mayBeOpened
 			? [
 					MAY_BE_OPENED,
-					"others have stopped when the round's result could be known: it is not computed again",
+					"other parties stopped after the round's result may have been revealed, so it is not computed again",
 				]
-			: ["mpc.stopped", "others have stopped"];
+			: ["mpc.stopped", "other parties have stopped"];
 		this.#giveUp(out, of, { code, reason, cheaters: [], silent }, nowMs);
 	}
 
@@ -413,8 +414,8 @@ export class MpcRounds
 		const silent = this.#silentAmong(missing, nowMs);
 		const reason =
 			silent.length > 0
-				? `nothing has come from ${silent.join(", ")} for an hour`
-				: "the computation has stalled for an hour, though every party that it waits for answers";
+				? `no message has arrived from ${silent.join(", ")} for an hour`
+				: "the computation has stalled for an hour, though every awaited party responds";
 		const hasStopped = this.#aftermaths.get(current.trial)?.hasStopped === true;
 		if (missing.length > 0 && !hasStopped && !current.job.mayBeOpened)
 			this.#giveUp(out, current, { code: "mpc.silent", reason, cheaters: [], silent }, nowMs);
@@ -585,7 +586,7 @@ export class MpcRounds
 		if (bytes !== undefined) return bytes;
 		throw new AlthingError(
 			"mpc.lost_state",
-			`the state ${toHex(hash).slice(0, 12)} that the next round starts from is damaged or gone on this node's disk`,
+			`the next round's starting state ${toHex(hash).slice(0, 12)} is damaged or missing on this node's disk`,
 		);
 	}
 

@@ -1,4 +1,7 @@
-/** What a party of rounds on shares writes durably: what each round's computation does, and the state that came of it. */
+/**
+ * Write-ahead records of MPC rounds: the progress of each round's computation, and the resulting global
+ * state.
+ */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -114,7 +117,7 @@ export function roundsIn(records: readonly Uint8Array[]): RoundsStanding {
 			written.delete(promise.round);
 		} else if (promise?.kind === "decision")
 			decisions.set(promise.trial, [...(decisions.get(promise.trial) ?? []), promise.kept]);
-		else throw new AlthingError("mpc.bad_record", "a journal record of rounds on shares cannot be read");
+		else throw new AlthingError("mpc.bad_record", "a journal record of MPC rounds cannot be read");
 	}
 	return {
 		applied,

@@ -1,4 +1,4 @@
-/** One participant of a job under homomorphic encryption, for the thread that is to hold its numbers and keys. */
+/** Creates the party of a homomorphic encryption job, in the worker thread that holds its values and keys. */
 import type { ComputingHost } from "../mpc/execution/host.ts";
 import { EncryptedParty, type EncryptedSetting } from "./regression/party.ts";
 import { SumParty } from "./sums/party.ts";

@@ -1,4 +1,4 @@
-/** The key `encryption` of a job's file. */
+/** The `encryption` key of a job file. */
 import { z } from "zod";
 
 export const encryptionKeys = z
@@ -6,6 +6,6 @@ export const encryptionKeys = z
 		securityBits: z
 			.union([z.literal(128), z.literal(192), z.literal(256)])
 			.default(128)
-			.describe("work of the best known attack, as a power of two; above 128 everything takes twice as long"),
+			.describe("security level in bits against the best known attack; levels above 128 take twice as long"),
 	})
 	.prefault({});

@@ -1,4 +1,4 @@
-/** What organizations compute under homomorphic encryption: a regression of two of them, or sums of many. */
+/** The `homomorphic_encryption` technique: a regression between two organizations, or sums over many. */
 
 import { z } from "zod";
 import type { Disclosure } from "../../jobs/disclosure.ts";

@@ -1,4 +1,4 @@
-/** What a worker thread does at a site under homomorphic encryption, whatever the job computes. */
+/** Dispatches the worker tasks of a homomorphic encryption job to the regression or the sums. */
 import type { LocalJob } from "../../jobs/localJob.ts";
 import { mpcWorkerTasks } from "../mpc/workerTasks.ts";
 import { encryptedWorkerTasks } from "./regression/workerTasks.ts";

@@ -1,4 +1,4 @@
-/** Every program that runs on shares: one line each. */
+/** The list of programs that run under secret sharing. */
 
 import { largestGroupsUnderMpc, largestSiteUnderMpc } from "./garbled/programs/secretShared.ts";
 import type { Program } from "./program.ts";

@@ -1,4 +1,7 @@
-/** What the result of any program says about its own limits. All of it follows from the job and the schema. */
+/**
+ * Adds clamping bounds and related warnings to a program's result. They depend only on the job and the
+ * schema.
+ */
 import type { DatasetSchema } from "../../data/schema.ts";
 import { withWarnings } from "../../jobs/results/answerWarnings.ts";
 import { narrowBounds } from "../queries/caveats.ts";

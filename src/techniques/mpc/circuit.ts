@@ -1,9 +1,10 @@
 /**
- * What parties compute on shares: instructions over vectors of field elements, which a program writes down once
- * (circuitBuilder.ts) and every party carries out alike. Plain data: its hash is part of the job that all sign.
+ * Arithmetic circuits: instructions over vectors of field elements. A program builds one (circuitBuilder.ts),
+ * and every party evaluates it. A circuit is plain data, and its hash is part of the plan that all parties
+ * agree on.
  *
- * A register holds a vector. It is *shared* when each party has a share of each element, and *public* when everybody
- * knows the elements. Whatever has a shared operand is shared.
+ * A register holds a vector. It is *shared* if each party holds a share of each element, and *public* if all
+ * parties know the elements. An instruction with a shared operand has a shared result, except for `open`.
  */
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { FieldName } from "../../../crypto/mpc/fields/field.ts";

@@ -1,6 +1,6 @@
 /**
- * Writes a circuit down, operation by operation. Numbers with fractions, comparisons and all that is built of these
- * operations stand in arithmetic/.
+ * Builds an arithmetic circuit, one instruction at a time. Fixed-point numbers and comparisons are built on
+ * top of it, in arithmetic/.
  *
  * @example
  * ```ts
@@ -112,7 +112,7 @@ export class CircuitBuilder {
 
 	gather(from: Vector, places: readonly number[]): Vector {
 		if (places.some((place) => !Number.isInteger(place) || place < 0 || place >= from.length))
-			throw malformed(`places outside of a vector of ${from.length}`);
+			throw malformed(`indices outside a vector of length ${from.length}`);
 		return this.#add({ op: "gather", from: from.register, places }, places.length, from.isPublic);
 	}
 
@@ -290,11 +290,13 @@ export class CircuitBuilder {
 }
 
 function requireAlike(a: Vector, b: Vector): void {
-	if (a.length !== b.length) throw malformed(`vectors of ${a.length} and ${b.length} elements together`);
+	if (a.length !== b.length)
+		throw malformed(`an element-wise operation on vectors of ${a.length} and ${b.length} elements`);
 }
 
 function requirePublic({ isPublic }: Vector): void {
-	if (!isPublic) throw malformed("a look at what nobody may see: open it, masked, first");
+	if (!isPublic)
+		throw malformed("the value of a secret-shared vector, which must be masked and opened first");
 }
 
 /** The fault of a program's author: circuits follow from programs, not from anybody's data. */

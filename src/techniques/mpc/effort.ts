@@ -1,6 +1,6 @@
 /**
- * What a program takes on shares, and as a garbled circuit. Small ones are rehearsed as they are; of larger ones the
- * operations are counted, and a small one tells how long each takes.
+ * Estimates the cost of a program under secret sharing and as a garbled circuit. Small programs are run on
+ * zeros. Larger ones are extrapolated from their operation counts and a small benchmark.
  */
 import type { Row } from "../../../crypto/mpc/circuits/circuit.ts";
 import { isLess } from "../../../crypto/mpc/circuits/integers.ts";

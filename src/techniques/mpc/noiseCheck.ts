@@ -1,4 +1,4 @@
-/** Whether a private program opens nothing of the records but what it added noise to: told by its circuits alone. */
+/** The static check that a differentially private program outputs only noised values. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Circuit, Instruction, Register } from "./circuit.ts";
 import { operandsOf } from "./execution/schedule.ts";
@@ -26,7 +26,7 @@ export function requireNoised(
 			if (isBare[from])
 				throw new AlthingError(
 					"mpc.malformed_program",
-					`The program would open "${name}" without the noise that this job promises; run it with privacy mechanism none, or ask for another program.`,
+					`The program would open "${name}" without the noise that differential privacy requires. Set privacy.mechanism: none, or use another program.`,
 				);
 		keptBare = new Set(Object.entries(circuit.kept).flatMap(([name, from]) => (isBare[from] ? [name] : [])));
 	}

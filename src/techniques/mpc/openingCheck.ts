@@ -50,7 +50,9 @@ export function requireSafeOpenings({ instructions, kept }: Circuit): void {
 			throw unsafe("open a verdict that depends on other inputs than those of the party that it accuses");
 		const opensData = instruction.op === "open" && own.owner !== "nobody";
 		if (opensData && !verdicts.has(register) && !takeMask(instruction.from))
-			throw unsafe("open something of the records before its stage ends, without a mask; make it an output");
+			throw unsafe(
+				"open a value that depends on records before its stage ends, without a mask; make it an output",
+			);
 	}
 	if (Object.values(kept).some((register) => (sources[register] as Sources).isUnvalidated))
 		throw unsafe("keep an unvalidated input for its next stage; give the input a range");

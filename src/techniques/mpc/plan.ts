@@ -1,10 +1,10 @@
 /**
- * What follows from a job on shares and its participants: the circuits of its stages, and noise for what they open.
+ * Plans an MPC job: the computing parties, the circuit of each stage, and the noise for its outputs.
  *
- * Noise. The program says which vectors are noised and how far one record moves each (L2). K vectors in all get noise of
- * z sqrt(K) times their sensitivity, z the multiplier that the job's promise takes, so that all together cost what one
- * Gaussian of multiplier z does; each stage is charged its part. All parties' inputs are in every result, so what the
- * honest of them add is sure to be there.
+ * A program declares its noised vectors and their L2 sensitivities. With K such vectors, each gets noise of z
+ * sqrt(K) times its sensitivity, where z is the noise multiplier for the job's epsilon and delta. Together
+ * they cost as much as one Gaussian mechanism with multiplier z, and each stage is charged its part. Every
+ * result includes all parties' inputs, so the honest parties' noise is always present.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { thresholdAmong } from "../../../crypto/mpc/fields/setKeys.ts";
@@ -48,11 +48,9 @@ export function planMpc(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 	const { participants, corruption } = who;
 	if (participants < 2)
-		throw new AlthingError(
-			"job.too_few_parties",
-			"A computation on shares takes two organizations at least: one alone has nobody to hide its records from.",
-			{ participants },
-		);
+		throw new AlthingError("job.too_few_parties", "MPC requires at least two organizations.", {
+			participants,
+		});
 	const contributors = spec.data.from?.length ?? participants;
 	const all = circuitsOf(spec, { parties: participants, contributors });
 	const committee =
@@ -62,7 +60,7 @@ function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 	if (committee !== undefined && spec.data.from !== undefined)
 		throw new AlthingError(
 			"job.invalid",
-			`Among ${participants} participants a committee is drawn to compute with fractions, and all of them bring records: leave out data.from, or propose the job to ${MAX_PARTIES_WITH_INTEGERS} at most.`,
+			`With ${participants} participants, this program runs on a committee and all participants contribute records. Leave out data.from, or propose the job to at most ${MAX_PARTIES_WITH_INTEGERS} organizations.`,
 		);
 	const parties = committee ?? participants;
 	const threshold = thresholdAmong(parties);
@@ -71,7 +69,7 @@ function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 	if (committee === undefined && corruption > withstood)
 		throw new AlthingError(
 			"job.too_many_corrupt",
-			`The charter assumes up to ${corruption} corrupt members; shares among ${parties} withstand ${withstood}.${parties === 2 ? " Let a third organization take part; it needs no records." : ""}`,
+			`The charter assumes up to ${corruption} corrupt members, but secret sharing among ${parties} parties tolerates ${withstood}.${parties === 2 ? " Let a third organization take part; it needs no records." : ""}`,
 			{ corruption, threshold: withstood },
 		);
 	const stages = committee === undefined ? all : circuitsOf(spec, { parties, contributors });
@@ -111,7 +109,7 @@ export function placesOf<Peer extends string>(
 	if (missing !== undefined)
 		throw new AlthingError(
 			"job.missing_participant",
-			`The job names ${missing}, which takes no part in it. Propose it again when that organization accepts, or without it.`,
+			`The job names ${missing}, which is not a participant. Propose the job again once that organization can accept, or leave it out.`,
 			{ missing },
 		);
 	const inOrder = [
@@ -137,7 +135,7 @@ function requireMemory(
 	if (elements <= MAX_ELEMENTS) return;
 	throw new AlthingError(
 		"job.too_many_parties",
-		`Of ${participants} participants with ${corruption} corrupt it takes ${parties} to compute on shares with an honest majority, and this program rounds too many numbers for so many: propose it to fewer organizations, or take a training with robustness.mode norm_bound.`,
+		`With ${participants} participants and up to ${corruption} corrupt, an honest majority needs ${parties} computing parties, and this program needs too much memory for that many. Propose it to fewer organizations, or train with robustness.mode: norm_bound.`,
 		{ participants, corruption, parties, elements },
 	);
 }

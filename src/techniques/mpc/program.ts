@@ -1,8 +1,9 @@
 /**
- * What a program is that several organizations carry out on shares: a value, listed in allPrograms.ts. It writes
- * circuits, says what a site shares of its records, and makes what people read of the numbers that are opened.
+ * The interface of a program that runs under secret sharing. A program builds circuits, derives an
+ * organization's inputs from its records, and turns the opened values into a result. Programs are listed in
+ * allPrograms.ts.
  *
- * @example programs/sum.ts
+ * @example programs/statistics/sum.ts
  */
 import type { z } from "zod";
 import type { DatasetSchema } from "../../data/schema.ts";

@@ -109,7 +109,7 @@ export function sizedJob<Job extends CappedJob>(
 }
 
 function aboveLimit({ program }: CappedJob, publicSize: number, limit: number): string {
-	return `${program.name} takes at most ${limit} records per organization, and a dataset has a public size of ${publicSize}; register a smaller dataset`;
+	return `${program.name} supports at most ${limit} records per organization, but a dataset has a public size of ${publicSize}; register a smaller dataset`;
 }
 
 /**

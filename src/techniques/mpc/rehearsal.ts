@@ -1,4 +1,4 @@
-/** All parties of a program on this thread, with zeros for records: how long the real ones take follows from it. */
+/** Runs all parties of a program in this thread, on zero inputs, to measure its cost. */
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { cpuSecondsOf, type Effort } from "../../jobs/effort.ts";
 import type { ComputingHost, Turn } from "./execution/host.ts";

@@ -1,4 +1,4 @@
-/** What a party learns from a computation. */
+/** Decodes the outputs that a party learned from a computation. */
 import { z } from "zod";
 import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
 

@@ -1,4 +1,4 @@
-/** A job that organizations compute together, on shares or as a garbled circuit, as its file states it. */
+/** The job file of a `secure_mpc` job, for secret sharing and for garbled circuits. */
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -22,11 +22,11 @@ export function programSchema(programs: readonly { readonly schema: unknown }[])
 			"name",
 			programs.map(({ schema }) => schema) as unknown as [ChoiceSchema, ...ChoiceSchema[]],
 		)
-		.describe("what is computed, by name, with the program's own keys");
+		.describe("the program to run, selected by name, with its own keys");
 }
 
 const exact = z.strictObject({
-	mechanism: z.literal("none").describe("exact results; charter and policies must allow it"),
+	mechanism: z.literal("none").describe("exact results; the charter and node policies must allow them"),
 });
 
 export const privacySchema = z
@@ -34,18 +34,20 @@ export const privacySchema = z
 		z.strictObject({
 			mechanism: z
 				.literal("distributed_gaussian")
-				.describe("noise drawn on shares: nobody ever sees a result without it"),
+				.describe(
+					"distributed differential privacy: each computing party adds a secret share of the noise, so no party sees the exact result",
+				),
 			epsilon: z.number().min(0.01).max(100),
 			delta: z.number().positive().max(1e-2),
 		}),
 		exact,
 	])
-	.describe("what the results promise each record of each organization");
+	.describe("the privacy guarantee for each record of each organization");
 
 const organizations = z
-	.array(z.string().max(64).refine(isPeerId, "must be a peer id, as `althing peers` shows them"))
+	.array(z.string().max(64).refine(isPeerId, "must be a peer ID, as listed by `althing peers`"))
 	.min(1)
-	.refine((peers) => new Set(peers).size === peers.length, "name each organization once")
+	.refine((peers) => new Set(peers).size === peers.length, "each organization may appear only once")
 	.optional();
 
 /** Of every job that carries out a program, whatever its technique. */
@@ -54,13 +56,13 @@ export const programJobKeys = {
 	description: jobDescription,
 	data: describedData.extend({
 		from: organizations.describe(
-			"peer ids of the organizations that bring records; the others compute with them and need none. All participants by default",
+			"peer IDs of the organizations that contribute records; the others only compute and need no data. All participants by default",
 		),
 	}),
 	results: z
-		.strictObject({ to: organizations.describe("peer ids of the organizations that learn the results") })
+		.strictObject({ to: organizations.describe("peer IDs of the organizations that learn the results") })
 		.prefault({})
-		.describe("who learns the results; all participants by default"),
+		.describe("recipients of the results; all participants by default"),
 	aggregation: z.strictObject({ phaseTimeoutMs }).prefault({}),
 };
 
@@ -73,25 +75,27 @@ export const sharedJobSchema = z.strictObject({
 			.max(100_000)
 			.optional()
 			.describe(
-				"for columns of the same records at different organizations: how many are taken. They must have so many in common, by their key columns",
+				"for vertically partitioned data: the number of joined records to use. The organizations must share at least this many, matched by their key columns",
 			),
 		maximumRecords: z
 			.int()
 			.min(10)
 			.max(20_000_000)
 			.optional()
-			.describe("with data.records, public: no organization has more records than this; 1000000 by default"),
+			.describe(
+				"with data.records: a public upper bound on each organization's number of records; 1000000 by default",
+			),
 	}),
 	keys: keysSchema
 		.optional()
 		.describe(
-			"with data.records: how keys are written before they are compared; where absent, as the files have them",
+			"with data.records: how keys are normalized before they are compared; by default, they are compared as they appear in the files",
 		),
 	technique: z.literal("secure_mpc"),
 	protocol: z
 		.literal("secret_sharing")
 		.describe(
-			"Shamir's shares among all participants: fewer than half of them together learn nothing, nor does either of two",
+			"Shamir secret sharing: a coalition of fewer than half of the computing parties learns nothing beyond the outputs. With two parties, it is secure against semi-honest parties only",
 		),
 	program: programSchema(ALL_PROGRAMS),
 	privacy: privacySchema,
@@ -103,7 +107,7 @@ export const garbledJobSchema = z.strictObject({
 	protocol: z
 		.literal("garbled_circuits")
 		.describe(
-			"two of three organizations encrypt the program, the third carries it out: one alone learns nothing",
+			"garbled circuits among three organizations, secure against one malicious party, or between two, secure against semi-honest parties only",
 		),
 	program: programSchema(ALL_GARBLED_PROGRAMS),
 	privacy: exact,
@@ -142,7 +146,7 @@ export function requireConsistent(spec: MpcJob, where: string): MpcJob {
 	if (records === undefined) {
 		if (maximumRecords !== undefined || spec.keys !== undefined)
 			refuse(
-				"data.maximumRecords and keys are for columns at different organizations: say data.records, too",
+				"data.maximumRecords and keys apply only to vertically partitioned data. Set data.records too, or leave them out",
 			);
 		return spec;
 	}
@@ -157,18 +161,20 @@ export function requireConsistent(spec: MpcJob, where: string): MpcJob {
 	};
 	if (!JOINING.some((program) => program.name === name))
 		refuse(
-			`${name} is not for columns at different organizations (data.records); ${JOINING.map((one) => one.name).join(" and ")} are`,
+			`${name} does not support vertically partitioned data (data.records); only ${JOINING.map((one) => one.name).join(" and ")} do`,
 		);
 	if (spec.data.description !== undefined)
 		refuse(
-			"data.description is for records of one kind; with data.records each organization describes its own columns",
+			"data.description cannot be combined with data.records, because each organization has its own schema. Leave it out",
 		);
 	if (conditions.length > 0)
-		refuse("program.where would have to look at columns of several organizations; leave it out");
-	if (minimumRecords > records) refuse(`program.minimumRecords is above data.records, ${records}`);
+		refuse(
+			"program.where cannot be combined with data.records, because it would span several organizations' columns. Leave it out",
+		);
+	if (minimumRecords > records) refuse(`program.minimumRecords must not exceed data.records, ${records}`);
 	if (spec.privacy.mechanism !== "none")
 		refuse(
-			"which records are common is told exactly, so that the job can promise no privacy: take privacy.mechanism none",
+			"this job reveals the exact intersection, so it cannot be differentially private. Set privacy.mechanism: none",
 		);
 	return spec;
 }

@@ -1,4 +1,4 @@
-/** The circuit of one stage under construction, with what all programs need beside arithmetic: inputs and noise. */
+/** Builds the circuit of one stage, with helpers for the organizations' inputs and for distributed noise. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { FieldName, Range, Register } from "./circuit.ts";
 import { CircuitBuilder, type Vector } from "./circuitBuilder.ts";

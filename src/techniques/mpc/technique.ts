@@ -1,4 +1,7 @@
-/** Jobs that organizations compute together, on shares or as garbled circuits: disclosure.ts lists what they reveal. */
+/**
+ * The `secure_mpc` technique: programs under secret sharing or as garbled circuits. disclosure.ts lists what
+ * they reveal.
+ */
 
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
@@ -98,13 +101,13 @@ function otherRecords(
 ): Unfit | undefined {
 	const { set } = spec.data;
 	if (description.key === undefined)
-		return { code: "mpc.no_key", reason: `data set ${set} is registered here without a key column` };
+		return { code: "mpc.no_key", reason: `dataset ${set} is registered here without a key column` };
 	const { fewest, maximumRecords } = alignmentOf(spec);
 	const rows = trainingRows + heldOutRows;
 	if (rows >= fewest && rows <= maximumRecords) return undefined;
 	return {
 		code: "mpc.record_count",
-		reason: `data set ${set} has fewer records here than the ${fewest} of the job, or may have more than ${maximumRecords} (data.maximumRecords)`,
+		reason: `dataset ${set} has fewer records here than the ${fewest} that the job requires, or may have more than ${maximumRecords} (data.maximumRecords)`,
 	};
 }
 
@@ -142,7 +145,7 @@ function jobPlan(spec: ResolvedMpcJob, who: Participation, plan: MpcPlan): JobPl
 			largest +
 			(spec.data.records === undefined ? 0 : comparisonBytes(rows, alignmentOf(spec).maximumRecords)),
 		messageBytes: 16 * Math.max(...stages.map(({ largestTurn }) => largestTurn)),
-		passes: { kind: "none", because: "a program on shares needs all records at once" },
+		passes: { kind: "none", because: "an MPC program needs all records in memory" },
 		mechanism: (round) => ({
 			program: spec.program.name,
 			noise: (stages[round]?.noise ?? []).map(({ name, sensitivity, sigmaLocal }) => ({

@@ -1,4 +1,7 @@
-/** What a worker thread does at a site for a job on shares: read its records, and draw its share of the noise. */
+/**
+ * Worker tasks of an MPC job: they derive this organization's inputs from its records and sample its noise
+ * share.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { gather } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
@@ -37,7 +40,7 @@ export const mpcWorkerTasks: MpcWorkerTasks = {
 		const spec = sizedJob(agreed, plan);
 		const wanted = inputs.filter((name) => !name.startsWith(NOISE));
 		if (records?.kind !== "whole")
-			throw new AlthingError("workers.protocol", "a program on shares reads its records from memory");
+			throw new AlthingError("workers.protocol", "an MPC program needs its records in memory");
 		const { dataset: all } = records;
 		requireWithinCaps(spec, all.rows);
 		const { records: joined } = spec.data;

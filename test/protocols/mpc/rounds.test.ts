@@ -281,7 +281,7 @@ describe("rounds on shares", () => {
 	it("refuses records of something else, and a state that is gone", () => {
 		const party = run(AMONG_FOUR)[0]!;
 		expect(() => party.with(party.records.slice(-1), party.blobs)).toThrow(/cannot be read/);
-		expect(() => party.with(party.records, new Map())).toThrow(/damaged or gone/);
+		expect(() => party.with(party.records, new Map())).toThrow(/damaged or missing/);
 	});
 });
 

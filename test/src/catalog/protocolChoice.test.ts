@@ -101,7 +101,7 @@ describe("the choice of a protocol", () => {
 		const job = program({ name: "largest_site" });
 		expect(await quickestProtocol(job, circumstances(5))).toBe("secret_sharing");
 		await expect(quickestProtocol(job, circumstances(5, 3))).rejects.toThrow(
-			/secret_sharing: .* withstand 2.*\ngarbled_circuits: .*two or three/,
+			/secret_sharing: .* tolerates 2.*\ngarbled_circuits: .*two or three/,
 		);
 		// Who may cheat is found out by one of them alone.
 		expect(await quickestProtocol(psi(), circumstances(2, 1))).toBe("ristretto255");

@@ -1,4 +1,7 @@
-/** What one organization does with its gradients, in the clear: its steps, and the part of the model that they end in. */
+/**
+ * The plaintext part of an encrypted regression: one organization's gradient steps and its final part of the
+ * model.
+ */
 
 import { MAX_SCORE } from "./gradient.ts";
 import { averagingWeight, squaredNorm, times } from "./leastSquares.ts";

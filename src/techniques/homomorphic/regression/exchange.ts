@@ -1,4 +1,4 @@
-/** One turn between the two organizations of an encrypted regression. */
+/** One message exchange between the two organizations of an encrypted regression. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Message, type MessageKind, read, say } from "./messages.ts";
 

@@ -1,4 +1,4 @@
-/** What the two organizations of an encrypted regression tell each other in a turn, and keep of a stage. */
+/** The messages and stored stage results of an encrypted regression. */
 import { z } from "zod";
 import { decodeCanonical, type Encodable, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -83,6 +83,6 @@ export function read<Kind extends MessageKind>(kind: Kind, message: Uint8Array):
 	try {
 		return SHAPES[kind].parse(decodeCanonical(message, message.length)) as Message<Kind>;
 	} catch (cause) {
-		throw new AlthingError("encryption.malformed", `What should be "${kind}" cannot be read.`, {}, { cause });
+		throw new AlthingError("encryption.malformed", `The "${kind}" message cannot be read.`, {}, { cause });
 	}
 }

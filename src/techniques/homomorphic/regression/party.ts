@@ -1,4 +1,4 @@
-/** One participant of an encrypted regression, for the thread that holds its columns and keys. */
+/** One party of an encrypted regression, in the worker thread that holds its columns and keys. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { ComputingHost, Turn } from "../../mpc/execution/host.ts";
@@ -82,6 +82,6 @@ export class EncryptedParty implements ComputingHost {
 function interrupted(): AlthingError {
 	return new AlthingError(
 		"encryption.interrupted",
-		"the thread that held this organization's keys was ended; the stage begins again",
+		"the worker thread that held this organization's keys was terminated, so the stage restarts",
 	);
 }

@@ -1,4 +1,7 @@
-/** Steps of an encrypted regression by stages: what a crash repeats, and what is in memory at once. */
+/**
+ * Divides the steps of an encrypted regression into stages. A stage bounds memory use and the work that a
+ * crash repeats.
+ */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type EncryptedJob, trainedRecords } from "./specification.ts";
 
@@ -15,7 +18,7 @@ export function planEncrypted(spec: EncryptedJob, participants: number): Encrypt
 	if (participants < 2 || (participants > 2 && spec.data.from === undefined))
 		throw new AlthingError(
 			"job.invalid",
-			`Two organizations train under encryption, and ${participants} take part: name the submitter and the other one in data.from.`,
+			`An encrypted regression has two computing organizations, but this job has ${participants} participants. List the submitter and the other organization in data.from.`,
 			{ participants },
 		);
 	return { stages: Math.ceil(spec.training.steps / STEPS_PER_STAGE) };

@@ -1,4 +1,4 @@
-/** The answer of an encrypted regression: its coefficients, its quality, and what they cannot be trusted for. */
+/** The result of an encrypted regression: coefficients, test metrics and warnings. */
 import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
 import { VECTOR_SCALE } from "./gradient.ts";
 import { averagedSteps } from "./leastSquares.ts";

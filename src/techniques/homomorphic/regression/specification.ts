@@ -1,6 +1,6 @@
 /**
- * Regression over columns of two organizations, under homomorphic encryption: the submitter has the labels and perhaps
- * columns of its own, the other one more columns of the same records.
+ * The job file of a vertical regression under homomorphic encryption. The submitter holds the labels and
+ * optionally some columns; the other organization holds more columns of the same records.
  */
 import { z } from "zod";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
@@ -16,42 +16,55 @@ export const encryptedJobSchema = z.strictObject({
 	technique: z.literal("homomorphic_encryption"),
 	description: jobDescription,
 	data: z.strictObject({
-		set: jobName.describe("name under which both organizations registered their own columns"),
+		set: jobName.describe("name of the dataset in which each organization registered its own columns"),
 		records: z
 			.int()
 			.min(10)
 			.max(1_000_000)
 			.describe(
-				"how many records the organizations must have in common at least, by their key columns, or the job ends",
+				"minimum number of records that the organizations must share, matched by their key columns; with fewer, the job ends",
 			),
 		maximumRecords,
 		from: z
-			.array(z.string().max(64).refine(isPeerId, "must be a peer id, as `althing peers` shows them"))
+			.array(z.string().max(64).refine(isPeerId, "must be a peer ID, as listed by `althing peers`"))
 			.length(2)
 			.optional()
 			.describe(
-				"peer ids of the submitter and the other organization with columns; needed where more than two take part in the job",
+				"peer IDs of the submitter and the other organization with columns; required if the job has more than two participants",
 			),
 	}),
 	keys: alignedKeys,
 	model: z
 		.discriminatedUnion("kind", [
 			z.strictObject({
-				kind: z.literal("logistic_regression").describe("tells the second of the label's two classes"),
+				kind: z.literal("logistic_regression").describe("predicts the second of the label's two classes"),
 			}),
-			z.strictObject({ kind: z.literal("linear_regression").describe("the label is a number") }),
+			z.strictObject({ kind: z.literal("linear_regression").describe("predicts a numeric label") }),
 		])
-		.describe("what is trained"),
+		.describe("the model to train"),
 	training: z.strictObject({
-		steps: z.int().min(1).max(10_000).describe("of gradient descent"),
-		batch: z.int().min(2).max(1024).default(512).describe("records a step, in an order that nobody chooses"),
+		steps: z
+			.int()
+			.min(1)
+			.max(10_000)
+			.describe(
+				"number of gradient descent steps. Columns correlated at 0.9 across the organizations need about 500. A crash repeats at most ten steps",
+			),
+		batch: z
+			.int()
+			.min(2)
+			.max(1024)
+			.default(512)
+			.describe(
+				"records per step, in an order that neither party chooses. A batch no larger than either party's number of columns ends the job with encryption.small_batch",
+			),
 		learningRate: z
 			.number()
 			.positive()
 			.max(100)
 			.optional()
 			.describe(
-				"fixed step size; 2 by default for a logistic regression. Without it a linear regression converges to least squares",
+				"fixed step size; 2 by default for a logistic regression. Without it, a linear regression converges to least squares. A fixed rate always adds the warning fit.not_converged",
 			),
 		decay: z
 			.number()
@@ -70,7 +83,7 @@ export const encryptedJobSchema = z.strictObject({
 				.max(0.5)
 				.default(0.2)
 				.describe(
-					"fraction of the records that is not trained on. Only the model's quality over all of them is revealed, and none for fewer than 10",
+					"fraction of the records in the test set. Only one metric over the whole test set is revealed, and none for fewer than 10 records",
 				),
 		})
 		.prefault({}),
@@ -80,7 +93,7 @@ export const encryptedJobSchema = z.strictObject({
 			mechanism: z
 				.literal("none")
 				.describe(
-					"each organization learns the exact gradients of its own columns; charter and policies must allow it",
+					"no differential privacy: each organization learns the exact gradients of its own columns. The charter and node policies must allow this",
 				),
 		}),
 	]),
@@ -96,9 +109,9 @@ export function requireConsistent(spec: EncryptedJob, where: string): EncryptedJ
 		throw new AlthingError("job.invalid", `${where}: ${message}`, { job: spec.name });
 	};
 	if (data.from !== undefined && data.from[0] === data.from[1])
-		refuse("data.from names one organization twice");
+		refuse("data.from must name two different organizations");
 	if (training.batch > trainedRecords(spec))
-		refuse(`training.batch is larger than the ${trainedRecords(spec)} records that are trained on`);
+		refuse(`training.batch must not exceed the ${trainedRecords(spec)} training records`);
 	return spec;
 }
 

@@ -1,4 +1,7 @@
-/** Regression over columns of two organizations. Per-record errors travel encrypted; each learns its exact gradients. */
+/**
+ * Vertical regression between two organizations under homomorphic encryption. Per-record errors are sent
+ * encrypted, and each organization learns its exact gradients.
+ */
 
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -86,7 +89,7 @@ export const encryptedRegressions: Technique<EncryptedJob, EncryptedJob, Encrypt
 			messageBytes,
 			passes: {
 				kind: "none",
-				because: "an encrypted regression needs its records in the order of the other organization",
+				because: "an encrypted regression needs its records aligned with the other organization's",
 			},
 			mechanism: () => ({}),
 		};
@@ -101,7 +104,7 @@ function requireNoneCorrupt(corruption: number): void {
 	if (corruption === 0) return;
 	throw new AlthingError(
 		"job.too_many_corrupt",
-		`The charter assumes up to ${corruption} corrupt members, and encrypted regressions are for two that keep to the protocol. Take technique vertical_learning, or found a federation of these two.`,
+		`The charter assumes up to ${corruption} corrupt members, but encrypted regression is secure against semi-honest parties only. Use technique vertical_learning, or create a federation of only these two organizations.`,
 		{ corruption, threshold: 0 },
 	);
 }
@@ -109,13 +112,13 @@ function requireNoneCorrupt(corruption: number): void {
 function unfit({ data, model }: EncryptedJob, own: OwnRecords): Unfit | undefined {
 	const { description, trainingRows, heldOutRows, submitted: holdsLabels } = own;
 	const { key, label, features } = description;
-	const set = `data set ${data.set}`;
+	const set = `dataset ${data.set}`;
 	if (key === undefined)
 		return { code: "encryption.no_key", reason: `${set} is registered here without a key column` };
 	if (features.scale === "none")
 		return {
 			code: "encryption.not_scaled",
-			reason: `${set} is registered here with scale: none; take symmetric`,
+			reason: `${set} is registered here with scale: none; use scale: symmetric`,
 		};
 	const reason = otherCount(data.set, trainingRows + heldOutRows, alignmentOf({ data }));
 	if (reason !== undefined) return { code: "encryption.record_count", reason };
@@ -126,7 +129,7 @@ function unfit({ data, model }: EncryptedJob, own: OwnRecords): Unfit | undefine
 	if (holdsLabels && !fits)
 		return {
 			code: "encryption.other_label",
-			reason: `${set} has no label here that a ${model.kind.replace("_", " ")} learns; who submits the job has the labels`,
+			reason: `${set} has no label here that suits a ${model.kind.replace("_", " ")}; the submitter must hold the labels`,
 		};
 	return undefined;
 }

@@ -1,14 +1,13 @@
 /**
- * A stage of an encrypted regression at one of its two organizations:
+ * One stage of an encrypted regression, as run by each of its two organizations. All messages go in both
+ * directions.
  *
  * ```
- * both -> both   digest of the records' order, public key   of a key for this stage alone, never on a disk
- * each step:
- * both -> both   what it knows of the errors, encrypted under its own key
- * both -> both   its columns times the other's vectors, masked
- * both -> both   the same decrypted, still masked         each takes its mask off and has its gradient
- * at the end of the last stage:
- * both           the quality on the held-out records      one number (heldOutAccuracy.ts, heldOutError.ts)
+ * first       digest of the record order, and a public key (for this stage only, never stored)
+ * each step   the sender's part of the errors, encrypted under its own key
+ *             its columns times the other's encrypted vectors, masked
+ *             the decrypted products, still masked; removing the mask gives the gradient
+ * last stage  one metric over the test set (heldOutAccuracy.ts, heldOutError.ts)
  * ```
  */
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
@@ -190,7 +189,7 @@ function requireLargeBatch(batch: number, columns: number): void {
 	if (batch > columns) return;
 	throw new AlthingError(
 		"encryption.small_batch",
-		`An organization with ${columns} columns could work out single records from gradients of ${batch}. Submit the job with a training.batch many times the number of columns.`,
+		`An organization with ${columns} columns could recover individual records from gradients over batches of ${batch}. Set training.batch to many times the number of columns.`,
 		{ batch, columns },
 	);
 }
@@ -198,6 +197,6 @@ function requireLargeBatch(batch: number, columns: number): void {
 function misaligned(): AlthingError {
 	return new AlthingError(
 		"encryption.misaligned",
-		"The two organizations do not have their common records in the same order, as after one of them was restored from an older backup. Submit the job anew.",
+		"The two organizations order their shared records differently, which can happen after one is restored from an older backup. Submit the job again.",
 	);
 }

@@ -1,4 +1,6 @@
-/** What a worker thread does at a site for an encrypted regression: its columns in the common order of the records. */
+/**
+ * Worker tasks of an encrypted regression: they read this organization's columns in the aligned record order.
+ */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Dataset, type Floats, gather } from "../../../data/dataset.ts";
 import { type DatasetSchema, prepareAs } from "../../../data/schema.ts";
@@ -40,7 +42,7 @@ export const encryptedWorkerTasks: EncryptedWorkerTasks = {
 		if (records?.kind !== "whole" || records.digest === undefined)
 			throw new AlthingError(
 				"workers.protocol",
-				"an encrypted regression needs its records in the common order",
+				"an encrypted regression needs its records in the aligned order",
 			);
 		const { digest } = records;
 		const dataset = prepared(records.dataset, description);
@@ -106,7 +108,7 @@ function featuresOf(
 	if (width > MAX_COLUMNS)
 		throw new AlthingError(
 			"encryption.too_many_columns",
-			`An organization trains on ${MAX_COLUMNS} columns at most under encryption.`,
+			`An encrypted regression supports at most ${MAX_COLUMNS} columns per organization.`,
 		);
 	const values = new Float64Array(rows * width).fill(1);
 	for (let row = 0; row < rows; row++)

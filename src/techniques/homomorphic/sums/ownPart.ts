@@ -1,4 +1,4 @@
-/** What one organization adds to the result of a program that only adds up. */
+/** Computes one organization's contribution to the outputs of a purely additive program. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Circuit, Instruction } from "../../mpc/circuit.ts";
 
@@ -45,7 +45,7 @@ function valuesOf(
 		default:
 			throw new AlthingError(
 				"mpc.malformed_program",
-				`Under encryption numbers are added up, and the program asks for ${instruction.op}.`,
+				`Encrypted sums support only addition, but the program uses ${instruction.op}.`,
 			);
 	}
 }

@@ -1,16 +1,17 @@
 /**
- * One organization in a sum under encryption, for the thread that holds its numbers and its part of the key:
+ * One party of a sum under threshold homomorphic encryption, in the worker thread that holds its values and
+ * key share.
  *
  * ```
- * all -> all   hashes, then their parts of a public key       of a key for this attempt alone, never on a disk
- * all -> all   the hash of the whole key
- * all -> all   hashes, then their numbers, encrypted          both with proofs that they are made as they should be
- *              everybody adds them up, makes its part of the decryption and erases its part of the key
- * all          stored: the same sum
- * all -> recipients   their parts of the decryption
+ * all -> all          commitment, then public key share with a proof (for this attempt only, never stored)
+ * all -> all          hash of the joint public key
+ * all -> all          commitment, then encrypted values with proofs
+ * locally             add the ciphertexts, compute a decryption share, erase the key share
+ * all -> all          stored: the same sum
+ * all -> recipients   decryption shares
  * ```
  *
- * The hashes come first so that nobody can make its key or its numbers from those of the others.
+ * The hash commitments keep a party from deriving its key share or its values from those of the others.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
@@ -132,7 +133,7 @@ export class SumParty implements ComputingHost {
 		if ((yield this.#keyHash).some((hash) => !equalBytes(hash, this.#keyHash)))
 			throw new AlthingError(
 				"encryption.changed",
-				"The organizations have different public keys: one of them sent different parts to different others.",
+				"The organizations have different public keys: one of them sent different key shares to different parties.",
 				{ places: [] },
 			);
 		const { instructions, lengths } = this.#circuit;
@@ -165,7 +166,7 @@ export class SumParty implements ComputingHost {
 			readFrom(place, () => {
 				if (equalBytes(this.#hashOf(place, one), hashes[place] as Uint8Array))
 					return read(proven.length(own.length), one);
-				throw new AlthingError("encryption.changed", "It is not what was announced.");
+				throw new AlthingError("encryption.changed", "The message does not match its commitment.");
 			}),
 		);
 	}
@@ -203,13 +204,16 @@ export class SumParty implements ComputingHost {
 function readState(state: Uint8Array): z.infer<typeof stateSchema> {
 	const parsed = stateSchema.safeParse(decoded(state));
 	if (parsed.success) return parsed.data;
-	throw new AlthingError("mpc.lost_state", "what this organization kept of the sum is damaged on its disk");
+	throw new AlthingError(
+		"mpc.lost_state",
+		"this organization's stored state of the encrypted sum is damaged",
+	);
 }
 
 function read<Content>(schema: z.ZodType<Content>, message: Uint8Array): Content {
 	const parsed = schema.safeParse(decoded(message));
 	if (parsed.success) return parsed.data;
-	throw new AlthingError("encryption.malformed", "It has another form.");
+	throw new AlthingError("encryption.malformed", "The message is malformed.");
 }
 
 function decoded(message: Uint8Array): unknown {
@@ -223,6 +227,6 @@ function decoded(message: Uint8Array): unknown {
 function interrupted(): AlthingError {
 	return new AlthingError(
 		"encryption.interrupted",
-		"the thread that held this organization's part of the key was ended; the sum begins again",
+		"the worker thread that held this organization's key share was terminated, so the sum restarts",
 	);
 }

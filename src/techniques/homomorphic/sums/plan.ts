@@ -1,4 +1,4 @@
-/** What follows from a sum under encryption and its participants, all of whom have a part of the key. */
+/** Plans an encrypted sum. Every participant holds a share of the key. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { coefficientCount } from "../../../../crypto/homomorphic/coefficientRing.ts";
 import { MAX_KEY_PARTS, provenBytes } from "../../../../crypto/homomorphic/sharedKey.ts";
@@ -21,7 +21,7 @@ export function planSums(spec: ResolvedSumsJob, who: Participation): SumsPlan {
 	if (participants < 2 || participants > MAX_KEY_PARTS)
 		throw new AlthingError(
 			"job.too_few_parties",
-			`From 2 to ${MAX_KEY_PARTS} organizations share a key, not ${participants}.`,
+			`Encrypted sums need 2 to ${MAX_KEY_PARTS} organizations, not ${participants}.`,
 			{ participants },
 		);
 	const contributors = spec.data.from?.length ?? participants;
@@ -58,7 +58,7 @@ function requireManyOthers(
 	if (others >= 2) return;
 	throw new AlthingError(
 		"job.too_few_parties",
-		"An exact sum would tell one organization's numbers to another. Give the job a privacy promise, let more organizations bring records, or tell the result only to one that brings none (results.to).",
+		"An exact sum would reveal one organization's values to another. Use differential privacy, add organizations with records, or send the result only to an organization without records (results.to).",
 		{ contributors },
 	);
 }

@@ -1,4 +1,7 @@
-/** Sums of many organizations' records under a key that none of them holds. */
+/**
+ * The job file of encrypted sums: statistics over many organizations' records, under a key that no single one
+ * holds.
+ */
 import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
@@ -44,11 +47,11 @@ export function requireOpenable(spec: SumsJob, where: string): SumsJob {
 	};
 	if (!EXACT_PROGRAMS.some((program) => program.name === name))
 		refuse(
-			`the sums that ${name} follows from tell much of single records, and under encryption they are opened: give the job a privacy promise, or take technique secure_mpc`,
+			`${name} decrypts sums that reveal too much about individual records. Use differential privacy, or technique secure_mpc`,
 		);
 	if (minimumRecords > 1)
 		refuse(
-			"under encryption nobody can see how many records are in a sum before it is opened: write program.minimumRecords: 1 where any number may be told, or take technique secure_mpc",
+			"homomorphic encryption cannot check the number of records before a sum is decrypted. Set program.minimumRecords: 1 to allow any number, or use technique secure_mpc",
 		);
 	return spec;
 }

@@ -1,4 +1,4 @@
-/** Programs that only add up, under encryption: jobs like those on shares, with another way to carry them out. */
+/** Encrypted sums: MPC programs that only add, evaluated under threshold homomorphic encryption. */
 
 import { LIBRARY_BYTES } from "../../../../crypto/homomorphic/seal.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
@@ -32,7 +32,7 @@ export const encryptedSums: Technique<SumsJob, ResolvedSumsJob, SumsPlan> = {
 				LIBRARY_BYTES +
 				3 * participants * plan.messageBytes,
 			messageBytes: plan.messageBytes,
-			passes: { kind: "none", because: "a sum under encryption needs all records at once" },
+			passes: { kind: "none", because: "an encrypted sum needs all records in memory" },
 		};
 	},
 };

@@ -1,16 +1,17 @@
 /**
- * Comparisons on shares, in a number of rounds that hardly grows with the numbers.
+ * Secret-shared comparisons, in a number of rounds that grows very slowly with the bit length.
  *
- * x is hidden by a random r whose low bits are shared one by one, and x + r is opened: its low bits are uniform, its
- * high ones hidden as `masks` hides. What is left is to compare r's low bits with public ones (as Catrina and de Hoogh
- * 2010, section 4, whose tree over all bits takes log2 rounds). Here r is split into digits of three bits, and the
- * products of a digit's bits are made beforehand: any function of a shared and a public digit is then a sum, at no
- * cost. With s_g the sign of the difference of the digits at place g, sum 2^g s_g has the sign of the whole
- * difference, for the highest digit that differs outweighs all below it; and it has a third of the bits. So 64 bits
- * become 22, 8 and 4, each step one opening. (Damgard et al. 2006 and Lipmaa and Toft 2013 shrink equality this way.)
+ * x is masked by a random r whose low bits are shared individually, and x + r is opened. Its low bits are
+ * uniform, and `masks` hides its high bits statistically. It remains to compare the low bits of r with public
+ * bits, which takes log2 rounds in Catrina and de Hoogh 2010, section 4.
  *
- * Rounds of random bits and of the products of digits, 3 at most, do not wait for the numbers: they all run at the
- * circuit's start.
+ * Here r is split into three-bit digits, and the products of each digit's bits are preprocessed. Any function
+ * of a shared digit and a public digit is then linear, and free. Let s_g be the sign of the difference of the
+ * digits at position g. The highest differing digit outweighs all lower ones, so sum 2^g s_g has the sign of
+ * the whole difference, with a third of the bits. Thus 64 bits shrink to 22, 8 and 4, with one opening per
+ * step. Damgard et al. 2006 and Lipmaa and Toft 2013 shrink equality tests in the same way.
+ *
+ * The random bits and digit products take at most 3 rounds, all during preprocessing.
  */
 import type { CircuitBuilder, Vector } from "../circuitBuilder.ts";
 import { Numbers, requireRoom, signedBits } from "./numbers.ts";

@@ -1,6 +1,6 @@
 /**
- * Quotients and inverse square roots on shares, by Goldschmidt's iterations: every step squares what is left of the error
- * (as Catrina and Saxena 2010 divide).
+ * Secret-shared division and inverse square roots by Goldschmidt iteration, as in Catrina and Saxena 2010.
+ * Each step squares the remaining error.
  */
 import type { Numbers } from "./numbers.ts";
 import { scaled } from "./scale.ts";

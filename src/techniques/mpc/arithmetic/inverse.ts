@@ -1,3 +1,4 @@
+/** Secret-shared matrix inversion by Newton-Schulz iteration. */
 import { identity } from "./matrices.ts";
 import type { Numbers } from "./numbers.ts";
 

@@ -1,12 +1,13 @@
 /**
- * Vectors of numbers in a circuit, with a place for the point and a range: what programs are written with.
+ * Fixed-point vectors with static range tracking, the type in which programs are written.
  *
- * A number is an integer over 2^fraction. The range follows from the operations, from the inputs' public bounds on;
- * a program whose numbers might not fit is refused when its circuit is built, whatever the data. So nothing
- * overflows, and a comparison costs no more than the numbers at hand need.
+ * A number is an integer divided by 2^fraction. Its range follows from the inputs' public bounds and the
+ * operations applied. A program whose values might not fit is refused when its circuit is built,
+ * independently of the data. So nothing overflows, and each comparison uses only as many bits as its operands
+ * need.
  *
- * Rounds are messages one after another, openings are elements that each party sends to others. Sums, differences,
- * products with public numbers and changes of order cost neither.
+ * Costs are given in rounds (sequential messages) and openings (elements that each party sends to the
+ * others). Sums, differences, products with public numbers and permutations are free.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Range, SIGNED_BITS } from "../circuit.ts";
@@ -253,7 +254,9 @@ export function requireRoom(range: Range): void {
 function toUnits(value: number, fraction: number): bigint {
 	const units = value * 2 ** fraction;
 	if (!Number.isFinite(units))
-		throw new AlthingError("mpc.malformed_program", `A program has ${value} as a constant.`, { value });
+		throw new AlthingError("mpc.malformed_program", `A program contains the invalid constant ${value}.`, {
+			value,
+		});
 	return BigInt(Math.round(units));
 }
 
@@ -291,7 +294,7 @@ function sameLength(a: Numbers, b: Numbers): readonly [Numbers, Numbers] {
 function tooLarge(bits: number, room: number): AlthingError {
 	return new AlthingError(
 		"mpc.number_too_large",
-		`A number of this program may need ${bits} bits, and there is room for ${room}. Narrow the bounds, or ask for fewer records or decimals.`,
+		`A value in this program may need ${bits} bits, but only ${room} are available. Narrow the bounds, or use fewer records or decimals.`,
 		{ bits, room },
 	);
 }

@@ -1,7 +1,7 @@
 /**
- * Order among the numbers of a group, all pairs compared at once: as many rounds for a hundred numbers as for two,
- * where sorting networks take a comparison's rounds for each of their layers. (Enumeration sort, Muller and Preparata
- * 1975.) Comparisons grow with the square of a group, so groups are of some hundred numbers at most.
+ * Secret-shared ranking by enumeration sort (Muller and Preparata 1975). All pairs are compared in parallel,
+ * so a hundred numbers take as many rounds as two, whereas a sorting network pays a comparison's rounds for
+ * each layer. The number of comparisons is quadratic, which limits groups to a few hundred numbers.
  */
 import { type Bits, isAtLeast, isLess } from "./comparison.ts";
 import { Numbers } from "./numbers.ts";

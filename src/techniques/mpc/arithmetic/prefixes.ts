@@ -1,4 +1,4 @@
-/** Sums and products of each number with all before it, in log2 n steps (Hillis and Steele 1986). */
+/** Prefix sums and products in log2 n steps (Hillis and Steele 1986). */
 import { Numbers } from "./numbers.ts";
 
 /**

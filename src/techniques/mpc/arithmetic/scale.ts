@@ -1,6 +1,6 @@
 /**
- * How large a shared number is, as a power of four that nobody sees: what division and roots need, whose steps
- * converge for numbers of about 1.
+ * Normalizes a shared number by a secret power of four. The iterations for division and roots converge only
+ * near 1.
  */
 import { type Bits, isAtLeast } from "./comparison.ts";
 import { Numbers, signedBits } from "./numbers.ts";

@@ -1,3 +1,4 @@
+/** Polynomial approximations of the sigmoid, for training under MPC. */
 import type { Numbers } from "./numbers.ts";
 
 /** Where the polynomial stands for the sigmoid. */

@@ -1,4 +1,6 @@
-/** An organization that shares its inputs with the parties that compute, and is none of them. */
+/**
+ * An input client: an organization outside the committee that shares its inputs with the computing parties.
+ */
 import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
 import type { Circuit } from "../circuit.ts";
 import { cutLike, joined } from "./elements.ts";

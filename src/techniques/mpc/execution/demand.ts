@@ -1,4 +1,7 @@
-/** What randomness a circuit takes, and whether keys or dealing supply it. Plans need this, and none of the protocol. */
+/**
+ * The amount of randomness that a circuit consumes, and whether it is expanded from keys or dealt. Planning
+ * uses this without running the protocol.
+ */
 import { type Circuit, MAX_PARTIES_WITH_INTEGERS } from "../circuit.ts";
 import { allInputs, BITS_PER_CHECK, checkedBits, clientsOf, sharedElements } from "./inputs.ts";
 import { type Schedule, scheduleOf } from "./schedule.ts";

@@ -1,4 +1,4 @@
-/** The end of a job that one version computed and a later one, with another circuit, was to open. */
+/** The error for stored outputs that an earlier version computed with a different circuit. */
 import { AlthingError } from "../../../../crypto/error.ts";
 
 /** Stored values mean something else in the present circuit, so reading them could give a wrong number. */

@@ -1,4 +1,4 @@
-/** Vectors of field elements, `words` words each, cut and put together. */
+/** Splits, joins and reorders vectors of field elements, each `words` 64-bit words long. */
 
 /** Elements at these places, in their order. */
 export function gathered(vector: BigUint64Array, words: 1 | 2, places: readonly number[]): BigUint64Array {

@@ -1,4 +1,4 @@
-/** Keeps a party between its turns, and what a stage leaves as bytes: for whatever thread holds the vectors. */
+/** Holds a party's state between turns in a worker thread, and serializes the result of each stage. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -242,7 +242,7 @@ function vectorsIn(field: Field, state: Uint8Array, part: "kept" | "outputs"): R
 	} catch (cause) {
 		throw new AlthingError(
 			"mpc.lost_state",
-			"this party's shares of the stage before are damaged on its disk",
+			"this party's stored shares from the previous stage are damaged",
 			{},
 			{ cause },
 		);
@@ -252,6 +252,6 @@ function vectorsIn(field: Field, state: Uint8Array, part: "kept" | "outputs"): R
 function interrupted(): AlthingError {
 	return new AlthingError(
 		"mpc.interrupted",
-		"the thread that held this party's shares was ended; the stage begins again",
+		"the worker thread that held this party's shares was terminated, so the stage restarts",
 	);
 }

@@ -1,4 +1,4 @@
-/** What a circuit asks of whom. */
+/** The inputs that a circuit requires from each participant, and their wire encoding. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Field } from "../../../../crypto/mpc/fields/field.ts";
 import { type Circuit, checksInputs, type Range, type Register } from "../circuit.ts";
@@ -105,7 +105,7 @@ export class InputEncoding {
 		if (bytes.length !== length * this.#bytes)
 			throw new AlthingError(
 				"crypto.bad_length",
-				`${length} inputs have ${length * this.#bytes} bytes, not ${bytes.length}.`,
+				`${length} inputs must have ${length * this.#bytes} bytes, not ${bytes.length}.`,
 			);
 		const elements = this.#field.decode(resized(bytes, this.#bytes, 8 * this.#field.words), length);
 		return this.#field.addConstant(elements, -this.#offset);
@@ -134,11 +134,14 @@ export function elementsToShare(
 ): BigUint64Array {
 	const values = inputs[name];
 	if (values?.some((value) => Math.abs(value) >= 2 ** (INPUT_BITS - 1)))
-		throw new AlthingError("mpc.bad_input", `A number for "${name}" is not below 2^${INPUT_BITS - 1}.`);
+		throw new AlthingError(
+			"mpc.bad_input",
+			`Values of the input "${name}" must be below 2^${INPUT_BITS - 1} in magnitude.`,
+		);
 	if (values?.length === length)
 		return field.fromFloat64(range === undefined ? values : encodeBits(values, range), 1);
 	throw new AlthingError(
 		"mpc.bad_input",
-		`This organization has ${values?.length ?? 0} numbers for "${name}" where the program wants ${length}.`,
+		`This organization has ${values?.length ?? 0} numbers for "${name}", but the program expects ${length}.`,
 	);
 }

@@ -1,8 +1,9 @@
 /**
- * What one party does to open vectors together with all others, and how it finds out that somebody lies.
+ * Opens shared vectors and detects wrong shares.
  *
- * Shares of degree `threshold` prove each other: the honest majority's alone determine the polynomial. Products of shares
- * do not, so what is opened of them is hashed, compared among all, and checked before it is relied on (productCheck.ts).
+ * Shares of degree `threshold` are self-verifying, because those of the honest majority determine the
+ * polynomial. Products of shares are not. Their openings are hashed into a transcript that all parties
+ * compare, and are verified before use (productCheck.ts).
  */
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -26,10 +27,8 @@ export type Exchange<Result> = Generator<readonly Uint8Array[], Result, readonly
  */
 export function cheating(code: string, what: string, places: readonly number[]): AlthingError {
 	const who =
-		places.length === 0
-			? "a party that cannot be told from the others"
-			: `party ${places.map((place) => place + 1).join(", ")}`;
-	return new AlthingError(`mpc.${code}`, `The computation on shares was ended: ${who} ${what}.`, { places });
+		places.length === 0 ? "an unidentified party" : `party ${places.map((place) => place + 1).join(", ")}`;
+	return new AlthingError(`mpc.${code}`, `The MPC computation was aborted: ${who} ${what}.`, { places });
 }
 
 /** Among more parties each adds up a part of the products for all: two elements are sent in place of one to each party. */
@@ -129,7 +128,7 @@ export class Openings {
 			// Who saw something else was lied to or lies: a majority of equal views leaves the others to blame.
 			throw cheating(
 				"equivocation",
-				"told some parties another thing than the others, or computes something else",
+				"sent different messages to different parties, or is computing something else",
 				[],
 			);
 		const shares = this.#read(
@@ -163,7 +162,7 @@ export function decodedFrom(
 	try {
 		return encoding.decode(bytes, length);
 	} catch (error) {
-		throw cheating("malformed", `sent what is no share: ${error instanceof Error ? error.message : error}`, [
+		throw cheating("malformed", `sent a malformed share: ${error instanceof Error ? error.message : error}`, [
 			place,
 		]);
 	}

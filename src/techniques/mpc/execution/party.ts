@@ -1,11 +1,11 @@
 /**
- * One party that carries out a circuit with all others: straight-line code that yields messages and is resumed with
- * everybody's, without clock, network or disk. schedule.ts says what is done when, and why nothing that depends on data
- * is opened unchecked.
+ * One party that evaluates an arithmetic circuit with the others. It is a generator without I/O: it yields
+ * its messages and is resumed with those of all parties. schedule.ts defines the order of operations, and
+ * explains why nothing that depends on data is opened unchecked.
  *
  * ```ts
  * const party = new Party({ circuit, party: 0, threshold: 1, context, kept: {} });
- * yield* party.prepare(); // needs nobody's data
+ * yield* party.prepare(); // Preprocessing needs no inputs.
  * const computed = yield* party.compute(inputs);
  * ```
  */
@@ -183,7 +183,7 @@ export class Party {
 		if (integers !== undefined) return integers;
 		throw new AlthingError(
 			"mpc.too_many_parties",
-			`${this.#own.parties} parties cannot compute with fractions.`,
+			`${this.#own.parties} parties are too many for fixed-point arithmetic.`,
 		);
 	}
 
@@ -192,7 +192,7 @@ export class Party {
 		if (shared !== undefined && this.#field.lengthOf(shared.known) === length) return shared;
 		throw new AlthingError(
 			"mpc.malformed_program",
-			`The stage before has kept no "${name}" of ${length} elements.`,
+			`The previous stage has kept no "${name}" of ${length} elements.`,
 		);
 	}
 
@@ -321,7 +321,7 @@ export class Party {
 }
 
 function wrongInputSize(place: number): AlthingError {
-	return cheating("malformed", "sent inputs of another size than the program takes", [place]);
+	return cheating("malformed", "sent inputs of the wrong size", [place]);
 }
 
 function mapped<From, To>(

@@ -1,7 +1,7 @@
 /**
- * What parties make before there are any data: random bits that nobody knows, and products of random numbers that nobody
- * knows. An honest majority opens products under masks and checks them all together (here); two parties have other means
- * (pairs/).
+ * Preprocessing: secret random bits and products of secret random values, generated before any input is
+ * shared. An honest majority opens the products under masks and verifies them in one batch. Two parties use
+ * the protocols in pairs/.
  */
 import type { Field } from "../../../../crypto/mpc/fields/field.ts";
 import type { Register } from "../circuit.ts";
@@ -105,6 +105,6 @@ function bitsFrom(field: Field, shares: BigUint64Array, squares: BigUint64Array)
 	try {
 		return field.addConstant(field.scale(field.multiply(shares, field.inverseRoots(squares)), half), half);
 	} catch {
-		throw cheating("wrong_product", "answered with a wrong product before any data were shared", []);
+		throw cheating("wrong_product", "sent a wrong product before any data was shared", []);
 	}
 }

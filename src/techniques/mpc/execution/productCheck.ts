@@ -1,11 +1,12 @@
 /**
- * Whether products of shares were opened rightly, all of a stage together, before anything relies on them.
+ * Verifies all preprocessed products of a stage in one batch, before they are used.
  *
- * Coins that nobody knew before turn all products into one inner product that must have the value of their sum. It is
- * folded (Boneh, Boyle, Corrigan-Gibbs, Gilboa, Ishai 2019; Goyal and Song 2020): its vectors are cut into blocks, taken
- * as values of polynomials f and g at 1, 2, ..., and what f g is worth at a random point is one block's inner product.
- * A wrong product stays wrong but with probability (2 blocks) / p in each fold. In the last one a random block hides
- * what is opened. Messages have some hundred elements, however many products there are.
+ * Fresh public coins compress the products into one inner product claim, which is then folded (Boneh, Boyle,
+ * Corrigan-Gibbs, Gilboa, Ishai 2019; Goyal and Song 2020). Its vectors are cut into blocks, read as the
+ * values of polynomials f and g at 1, 2, .... The value of f g at a random point is a new claim of one
+ * block's length. A false claim survives a fold as a true one with probability at most (2 blocks) / p. In the
+ * last fold, a random block masks the opened values. Messages have a few hundred elements, regardless of the
+ * number of products.
  */
 import type { Field } from "../../../../crypto/mpc/fields/field.ts";
 import { joined } from "./elements.ts";
@@ -53,8 +54,7 @@ export function* checkProducts(
 	const { left, right, sum } = yield* folded(claim, length, true);
 	const opened = yield* openings.open(joined([left, right, sum]));
 	const [a, b, c] = field.toIntegers(opened) as [bigint, bigint, bigint];
-	if ((a * b - c) % field.modulus !== 0n)
-		throw cheating("wrong_product", "answered with a wrong product", []);
+	if ((a * b - c) % field.modulus !== 0n) throw cheating("wrong_product", "sent a wrong product", []);
 
 	function* folded(of: InnerProduct, blocks: number, isLast: boolean): Exchange<InnerProduct> {
 		const width = Math.ceil(field.lengthOf(of.left) / blocks);

@@ -1,6 +1,7 @@
 /**
- * Where a party's shares of random numbers come from: few parties expand keys that sets of them have in common, and send
- * nothing more; more parties deal them to each other, which bounded integers cannot be. Each of two has a key of its own.
+ * The sources of shared randomness. Small groups use pseudorandom secret sharing, which needs no messages
+ * after key setup. Larger groups deal random shares, which cannot provide bounded integers. With two parties,
+ * each uses a private key.
  */
 
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
@@ -79,7 +80,7 @@ function* expanded(field: Field, own: Parties, context: Uint8Array, circuit: Cir
 	const { keys, checks } = keysFrom(own, seed, contributions, context);
 	const received = yield checks;
 	if (received.some((check, place) => place !== own.party && !equalBytes(check, checks[place] as Uint8Array)))
-		throw cheating("different_keys", "gave out different keys before any data were shared", []);
+		throw cheating("different_keys", "distributed inconsistent keys before any data was shared", []);
 	const sharing = new PseudorandomSharing(field, own, keys, context);
 	const ofClients = new Map<Register, BigUint64Array>();
 	const clients = yield* hearClients(field, own, circuit, ({ register, sharedLength }) => {
@@ -108,7 +109,7 @@ function keysFrom(...agreement: Parameters<typeof agreeOnKeys>): SetKeys {
 	} catch (error) {
 		if (!hasCode(error, "sharing.bad_contribution")) throw error;
 		const place = error.facts.party as number;
-		throw cheating("malformed", "sent a contribution to the keys of the wrong length", [place]);
+		throw cheating("malformed", "sent a key contribution of the wrong length", [place]);
 	}
 }
 

@@ -1,8 +1,8 @@
 /**
- * When each vector of a circuit is there. A shared vector is x = known + hidden: everybody knows the one part, and has
- * shares of the other. Hidden parts that are random numbers drawn beforehand do not wait for anybody's data: products of
- * them are made, and checked, before a party shares anything. So every message about data is an opening of shares that
- * prove each other, and a product costs no round of its own until it is itself a factor.
+ * Schedules a circuit into preprocessing and online rounds. A shared vector is x = known + hidden, where
+ * `known` is public and `hidden` is secret-shared. Random hidden parts are independent of the inputs, so
+ * their products are computed and verified during preprocessing. Every online message is therefore an opening
+ * of self-verifying shares, and a product costs a round only when it is used as a factor.
  */
 
 import type { Circuit, Instruction, Register } from "../circuit.ts";

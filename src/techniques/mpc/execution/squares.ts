@@ -1,3 +1,4 @@
+/** Tests public field elements for quadratic residuosity. */
 import type { Field } from "../../../../crypto/mpc/fields/field.ts";
 
 /** Of each public element 1 if it is a square, 0 if not: x^((p - 1) / 2) is 1 or -1 (Euler's criterion). */

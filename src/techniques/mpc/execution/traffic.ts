@@ -1,3 +1,4 @@
+/** Estimates a circuit's traffic and largest message from its schedule. */
 import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
 import type { Circuit } from "../circuit.ts";
 import { expandsKeys, sentForDealing } from "./demand.ts";

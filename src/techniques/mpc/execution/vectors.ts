@@ -1,6 +1,6 @@
 /**
- * A party's vectors while it carries out a circuit. Each is known + hidden: a part that everybody knows, and one that
- * the party has shares of, of degree `threshold`. A part that is zero is left out.
+ * A party's registers during circuit evaluation. Each is known + hidden: a public part, and a part that is
+ * shared with degree `threshold`. A part that is zero is omitted.
  */
 import type { Field } from "../../../../crypto/mpc/fields/field.ts";
 import { type Circuit, type Instruction, type Register, SIGNED_BITS } from "../circuit.ts";

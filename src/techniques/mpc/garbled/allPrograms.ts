@@ -1,4 +1,4 @@
-/** Every program that runs as a garbled circuit: one line each. */
+/** The list of programs that run as garbled circuits. */
 import type { GarbledProgram } from "./program.ts";
 import { extremes } from "./programs/extremes.ts";
 import { largestGroups } from "./programs/largestGroups.ts";

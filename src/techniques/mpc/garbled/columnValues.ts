@@ -1,4 +1,4 @@
-/** A column's values in the order that circuits compare them in, as whole numbers from 0. */
+/** Quantizes and sorts a column's values as nonnegative integers, for comparison in a circuit. */
 import type { z } from "zod";
 import { clamp } from "../../queries/localVector.ts";
 import { numberOf, type QueryRecords, rowFilter } from "../../queries/records.ts";

@@ -1,4 +1,7 @@
-/** What programs compare organizations and groups by: whole numbers from 0 that grow with it. */
+/**
+ * The measures by which programs compare organizations and groups, encoded as order-preserving nonnegative
+ * integers.
+ */
 import { z } from "zod";
 import { sumScale } from "../../queries/localVector.ts";
 import type { QueryRecords } from "../../queries/records.ts";

@@ -1,4 +1,4 @@
-/** Order among numbers that have a lane each. */
+/** Maximum and bitonic merge circuits over numbers that occupy one lane each. */
 import type { Bit, Bits, Row } from "../../../../crypto/mpc/circuits/circuit.ts";
 import { isLess, select } from "../../../../crypto/mpc/circuits/integers.ts";
 import type { ProgramCircuit } from "./programCircuit.ts";

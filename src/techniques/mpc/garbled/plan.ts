@@ -1,4 +1,4 @@
-/** What follows from a job that is computed as a garbled circuit, and from its participants. */
+/** Plans a garbled circuit job: checks the participants and computes the circuit's hash and cost. */
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import { booleanCircuitHash } from "../../../../crypto/mpc/circuits/circuit.ts";
@@ -39,20 +39,20 @@ export function planGarbled(spec: GarbledJob, { participants, corruption }: Part
 	if (participants !== 2 && participants !== 3)
 		throw new AlthingError(
 			"job.invalid",
-			`A garbled circuit is computed by two or three organizations, not ${participants}; protocol secret_sharing takes any number from 3.`,
+			`A garbled circuit is computed by two or three organizations, not ${participants}. For more, use protocol secret_sharing.`,
 			{ participants },
 		);
 	const contributors = spec.data.from?.length ?? participants;
 	if (contributors < 2)
 		throw new AlthingError(
 			"job.invalid",
-			"Only one organization has records for this job: its result would be that organization's own. Name two at least under data.from.",
+			"Only one organization has records for this job, so the result would be its own. List at least two in data.from.",
 		);
 	const threshold = CORRUPT[participants];
 	if (corruption > threshold)
 		throw new AlthingError(
 			"job.too_many_corrupt",
-			`The charter assumes up to ${corruption} corrupt members; a garbled circuit among ${participants} withstands ${threshold}.${participants === 2 ? " Let a third organization take part; it needs no records." : ""}`,
+			`The charter assumes up to ${corruption} corrupt members, but a garbled circuit among ${participants} parties tolerates ${threshold}.${participants === 2 ? " Let a third organization take part; it needs no records." : ""}`,
 			{ corruption, threshold },
 		);
 	const written = writtenCircuit(spec, participants);

@@ -1,4 +1,4 @@
-/** What a program is that organizations carry out as a garbled circuit: a value, listed in allPrograms.ts. */
+/** The interface of a program that runs as a garbled circuit. Programs are listed in allPrograms.ts. */
 import type { z } from "zod";
 import type { QueryRecords } from "../../queries/records.ts";
 import type { Revealed } from "../revealed.ts";

@@ -1,7 +1,7 @@
 /**
- * The circuit of a program among two or three organizations, the last of which carries it out while the others garble it.
- * Of three, what the last one brings is split between the others, and put together again inside; of two, it gets its labels
- * by oblivious transfer.
+ * Builds a program's Boolean circuit for two or three parties. The last party evaluates, and the others
+ * garble. With three parties, the evaluator's inputs are XOR-shared between the garblers and recombined in
+ * the circuit. With two, the evaluator obtains its labels by oblivious transfer.
  */
 import {
 	type Bits,

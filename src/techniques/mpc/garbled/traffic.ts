@@ -1,4 +1,4 @@
-/** How much the parties of a garbled computation say to each other, from the circuit alone. */
+/** Computes the message sizes of a garbled computation from its circuit. */
 import { pieceLengths } from "../../../../crypto/mpc/circuits/garbling.ts";
 import { LABEL_BYTES } from "../../../../crypto/mpc/circuits/labelHash.ts";
 import { COLUMNS, choicesBytes } from "../../../../crypto/mpc/circuits/transfer/correlatedTransfer.ts";

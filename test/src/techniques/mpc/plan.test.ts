@@ -44,9 +44,11 @@ describe("a plan for computing on shares", () => {
 	it("withstands just less than half, and of two nobody who cheats", () => {
 		expect(planMpc(job(), among(5, 1))).toMatchObject({ parties: 5, contributors: 5, threshold: 2 });
 		expect(planMpc(job(), among(2))).toMatchObject({ parties: 2, contributors: 2, threshold: 1 });
-		expect(() => planMpc(job(), among(2, 1))).toThrow(/withstand 0. Let a third organization take part/);
-		expect(() => planMpc(job(), among(1))).toThrow(/two organizations at least/);
-		expect(() => planMpc(job(), among(4, 2))).toThrow(/up to 2 corrupt members; shares among 4 withstand 1/);
+		expect(() => planMpc(job(), among(2, 1))).toThrow(/tolerates 0. Let a third organization take part/);
+		expect(() => planMpc(job(), among(1))).toThrow(/at least two organizations/);
+		expect(() => planMpc(job(), among(4, 2))).toThrow(
+			/up to 2 corrupt members, but secret sharing among 4 parties tolerates 1/,
+		);
 	});
 
 	it("charges what the promise costs, all noise together", () => {
@@ -80,7 +82,7 @@ describe("a plan for computing on shares", () => {
 		const large = planMpc(job(histogram), among(100, 20));
 		expect(large).toMatchObject({ parties: 41, contributors: 100, threshold: 20 });
 		expect(() => planMpc(job(histogram, { from: peers.slice(0, 3) }), among(20))).toThrow(
-			/leave out data.from/,
+			/Leave out data.from/,
 		);
 	});
 
@@ -106,7 +108,7 @@ describe("a plan for computing on shares", () => {
 		expect(places).toEqual([...from, ...peers.slice(0, 3)]);
 		expect(() =>
 			placesOf(job({ results: { to: [peers[9]] } }), peers.slice(0, 5), { parties: 5 }, seed),
-		).toThrow(/takes no part/);
+		).toThrow(/is not a participant/);
 	});
 });
 

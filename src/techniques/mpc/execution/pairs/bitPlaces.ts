@@ -1,4 +1,7 @@
-/** Which vectors of a circuit are random bits or products of such, and of which: these cost two parties little. */
+/**
+ * Identifies the registers that hold random bits or products of them, which two parties can preprocess
+ * cheaply.
+ */
 import type { TableIndex } from "../../../../../crypto/mpc/products/selections.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 

@@ -1,6 +1,7 @@
 /**
- * x_0 y_1 + x_1 y_0 from tables: for each bit i of its factor, the reader chooses 0 or 2^i times the owner's (Gilboa 1999).
- * A product of two elements of 127 bits takes 8 KB, so this is for few.
+ * Computes the cross terms x_0 y_1 + x_1 y_0 by oblivious transfer (Gilboa 1999). For each bit i of its
+ * factor, the reader selects 0 or 2^i times the owner's factor. A product of two 127-bit elements takes 8 KB,
+ * so this suits small numbers of products.
  */
 import type { Field } from "../../../../../crypto/mpc/fields/field.ts";
 import { gathered, joined } from "../elements.ts";

@@ -1,6 +1,7 @@
 /**
- * x_0 y_1 + x_1 y_0 under encryption: the second party encrypts its summands, the first one multiplies them. Both work out
- * for themselves what comes when. While one reads vectors, the other opens replies to those before.
+ * Computes the cross terms x_0 y_1 + x_1 y_0 under homomorphic encryption. The second party encrypts its
+ * additive shares, and the first multiplies them. Both derive the same message schedule. It is pipelined:
+ * while one party reads vectors, the other decrypts earlier replies.
  */
 import { AlthingError } from "../../../../../crypto/error.ts";
 import {
@@ -199,6 +200,6 @@ function reading<Result>(from: number, read: () => Result): Result {
 		return read();
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
-		throw cheating("malformed", `sent what is no ciphertext for this computation: ${error.message}`, [from]);
+		throw cheating("malformed", `sent an invalid ciphertext: ${error.message}`, [from]);
 	}
 }

@@ -1,11 +1,12 @@
 /**
- * What two parties make before there are any data, without seeing through each other's part. Of a vector x = x_0 + x_1 each
- * has a summand, so that a product is x_0 y_0 + x_1 y_1, which each works out alone, and x_0 y_1 + x_1 y_0, which takes both.
+ * Two-party preprocessing. Each party holds an additive share of x = x_0 + x_1. A product consists of x_0 y_0
+ * + x_1 y_1, which is computed locally, and the cross terms x_0 y_1 + x_1 y_0, which need interaction.
  *
- * Random bits are the exclusive or of a bit of each party; they and their products are chosen from small tables
- * (tableExchange.ts), and so are other products where they are few. Many are made under encryption (encryptedExchange.ts).
+ * A random bit is the XOR of one bit from each party. Random bits, their products, and small batches of other
+ * products use oblivious table lookups (tableExchange.ts). Large batches use homomorphic encryption
+ * (encryptedExchange.ts).
  *
- * Both parties are taken to keep to the protocol: a wrong product is not found out.
+ * This is secure against semi-honest parties only: a wrong product is not detected.
  */
 import type { Field } from "../../../../../crypto/mpc/fields/field.ts";
 import type { ProductRing } from "../../../../../crypto/mpc/products/encryptedProducts.ts";

@@ -1,4 +1,4 @@
-/** What two parties send each other before there are any data. */
+/** The message sizes of two-party preprocessing. */
 import { LABEL_BYTES } from "../../../../../crypto/mpc/circuits/labelHash.ts";
 import { FIELDS } from "../../../../../crypto/mpc/fields/field.ts";
 import { productSizes, SLOTS } from "../../../../../crypto/mpc/products/encryptedProducts.ts";

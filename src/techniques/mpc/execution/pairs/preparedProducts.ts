@@ -1,4 +1,7 @@
-/** What two parties have to multiply before there are any data, and in which way: both find it in the circuit. */
+/**
+ * Groups the products of two-party preprocessing and chooses how to compute each group. Both parties derive
+ * this from the circuit.
+ */
 import { SLOTS } from "../../../../../crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 import { scheduleOf } from "../schedule.ts";

@@ -1,7 +1,7 @@
 /**
- * How products of matrices are laid out in encrypted vectors: one party sends vectors of its factors' elements, the other
- * multiplies each slot by an element of its own and adds vectors up, so that a slot holds an inner product, or part of one.
- * What is sent once is multiplied for as many results as need it.
+ * Packs matrix products into ciphertext slots. One party sends encrypted vectors of its factors. The other
+ * multiplies each slot by one of its own elements and adds vectors, so that a slot holds all or part of an
+ * inner product. Each ciphertext is reused for every result that needs it.
  */
 import type { MatrixShape } from "../productCheck.ts";
 

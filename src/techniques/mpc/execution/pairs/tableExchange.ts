@@ -1,4 +1,4 @@
-/** The two sides of choosing from tables: the first party has them, the second one chooses. */
+/** Oblivious table lookups: the first party owns the tables, and the second selects an entry from each. */
 
 import { hasCode } from "../../../../../crypto/error.ts";
 import { LABEL_WORDS } from "../../../../../crypto/mpc/circuits/labelHash.ts";
@@ -142,6 +142,6 @@ function transferring<Result>(from: number, transfer: () => Result): Result {
 		return transfer();
 	} catch (error) {
 		if (!hasCode(error, "circuits.wrong_transfer")) throw error;
-		throw cheating("wrong_transfer", "sent no oblivious transfer that holds together", [from]);
+		throw cheating("wrong_transfer", "sent an inconsistent oblivious transfer", [from]);
 	}
 }

@@ -1,4 +1,4 @@
-/** Numbers in binary as circuits take them: a byte for each bit, those of one place of all numbers together. */
+/** Bit-sliced encoding of circuit inputs: one byte per bit, grouped by bit position. */
 
 /** @param numbers whole ones from 0, below 2^53 @returns a row of `numbers.length` for each bit, the lowest one first */
 export function bitRows(numbers: Float64Array, bits: number): Uint8Array {

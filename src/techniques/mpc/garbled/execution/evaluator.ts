@@ -1,4 +1,7 @@
-/** Among three, the part of the organization that carries the circuit out, and compares what the other two sent. */
+/**
+ * The evaluator of the three-party protocol. It cross-checks the two garblers' messages and evaluates the
+ * circuit.
+ */
 
 import { equalBytes } from "../../../../../crypto/encoding/cbor.ts";
 import { Evaluation, pieceLengths } from "../../../../../crypto/mpc/circuits/garbling.ts";
@@ -106,7 +109,11 @@ function takeLabels(
 		if (party !== EVALUATOR) continue;
 		half += count;
 		if (!equalBytes(coloursOf(labels), halves.subarray(half - count, half)))
-			throw cheating("wrong_label", "sent a label that means something else than it was given", from);
+			throw cheating(
+				"wrong_label",
+				"sent a label that means a different bit than the one it was given",
+				from,
+			);
 	}
 	return bytes.subarray(0, VOUCHING_BYTES);
 }

@@ -1,4 +1,4 @@
-/** Among three, the part of the two organizations that garble: both do the same, from one seed. */
+/** A garbler of the three-party protocol. Both garblers derive the same garbled circuit from a joint seed. */
 import { differenceFrom, Garbling, pieceLengths, SUMS } from "../../../../../crypto/mpc/circuits/garbling.ts";
 import { LABEL_BYTES, LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
 import { hashFields, sha256 } from "../../../../../crypto/primitives/hash.ts";

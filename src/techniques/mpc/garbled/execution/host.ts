@@ -1,4 +1,6 @@
-/** Keeps one of the parties between its turns, as src/techniques/mpc/execution/host.ts does for shares. */
+/**
+ * Holds a garbled circuit party's state between turns, as ../../execution/host.ts does for secret sharing.
+ */
 import { encodeCanonical } from "../../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../../crypto/error.ts";
 import type { ComputingHost, Turn } from "../../execution/host.ts";
@@ -75,6 +77,6 @@ export class GarbledHost implements ComputingHost {
 function interrupted(): AlthingError {
 	return new AlthingError(
 		"mpc.interrupted",
-		"the thread that held this party's labels was ended; the computation begins again",
+		"the worker thread that held this party's labels was terminated, so the computation restarts",
 	);
 }

@@ -1,4 +1,4 @@
-/** Hashes of labels by which somebody who does not know what they mean recognizes the right ones. */
+/** Hashes of wire labels, with which a party verifies and decodes a label without learning the other one. */
 
 import { equalBytes } from "../../../../../crypto/encoding/cbor.ts";
 import { LABEL_BYTES, type LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";

@@ -1,4 +1,4 @@
-/** What the parties of a garbled computation have in common: whose labels are whose, the form of messages, what cheating is. */
+/** Message layout, label ownership and errors, shared by all parties of a garbled computation. */
 
 import { AlthingError } from "../../../../../crypto/error.ts";
 import { forEachChunk } from "../../../../../crypto/masking/maskStream.ts";
@@ -101,7 +101,7 @@ export function sized(received: readonly Uint8Array[], from: number, bytes: numb
 
 /** @param from certainly did it */
 export function cheating(code: string, what: string, from: number): AlthingError {
-	return new AlthingError(`mpc.${code}`, `The garbled computation was ended: party ${from + 1} ${what}.`, {
+	return new AlthingError(`mpc.${code}`, `The garbled computation was aborted: party ${from + 1} ${what}.`, {
 		places: [from],
 	});
 }
@@ -110,7 +110,7 @@ export function cheating(code: string, what: string, from: number): AlthingError
 export function otherGarbling(isTold = false): AlthingError {
 	return new AlthingError(
 		"mpc.other_garbling",
-		`The garbled computation was ended: the two organizations that garble its circuit do not send the same, so one of them cheats. ${isTold ? "That one may have learned the result, which is not known here." : "Nothing was told."}`,
+		`The garbled computation was aborted: the two garblers sent different messages, so one of them is cheating. ${isTold ? "The cheater may have learned the result, which this node did not." : "Nothing was revealed."}`,
 		{ places: [] },
 	);
 }
@@ -118,7 +118,7 @@ export function otherGarbling(isTold = false): AlthingError {
 export function noResult(): AlthingError {
 	return new AlthingError(
 		"mpc.wrong_label",
-		"The garbled computation was ended: its result is none of the circuit's, so one of the two organizations did not do its part. That one may have learned the result, which is not known here.",
+		"The garbled computation was aborted: the output labels are invalid, so one of the two organizations broke the protocol. That organization may have learned the result, which this node did not.",
 		{ places: [] },
 	);
 }

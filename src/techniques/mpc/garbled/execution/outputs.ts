@@ -1,4 +1,4 @@
-/** What the computation tells: labels that one organization has, in the meaning that the others vouch for. */
+/** Decodes the evaluator's output labels with the garblers' hashes. */
 
 import { equalBytes } from "../../../../../crypto/encoding/cbor.ts";
 import type { Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
@@ -31,7 +31,7 @@ export function readOutputs(
 	if (all === undefined) {
 		// Of two, the garbler may have sent a circuit that gives no result: nobody vouched for it.
 		if (parties === 2) throw noResult();
-		throw cheating("wrong_label", "told a result that is none of the circuit's", evaluator);
+		throw cheating("wrong_label", "sent invalid output labels", evaluator);
 	}
 	let lane = 0;
 	const bits = rows.map((row) => {

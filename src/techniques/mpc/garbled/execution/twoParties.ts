@@ -1,7 +1,7 @@
 /**
- * A garbled computation between two organizations: one garbles, the other gets the labels of its own numbers by oblivious
- * transfer and carries the circuit out. It protects both from each other's curiosity, not from a garbler that changes the
- * circuit: that takes a third organization.
+ * Yao's two-party protocol. One organization garbles. The other obtains its input labels by oblivious
+ * transfer and evaluates. This is secure against semi-honest parties only: detecting a modified circuit
+ * requires a third organization.
  */
 
 import { hasCode } from "../../../../../crypto/error.ts";
@@ -146,6 +146,10 @@ function transferring<Result>(from: number, transfer: () => Result): Result {
 		return transfer();
 	} catch (error) {
 		if (!hasCode(error, "circuits.wrong_transfer")) throw error;
-		throw cheating("wrong_transfer", "chose its labels in a way that would tell it others' numbers", from);
+		throw cheating(
+			"wrong_transfer",
+			"sent an inconsistent oblivious transfer, which could reveal the other party's inputs",
+			from,
+		);
 	}
 }

@@ -1,4 +1,6 @@
-/** The largest or the smallest values of a column over all organizations' records, in order, and not whose they are. */
+/**
+ * The largest or smallest values of a column over all organizations' records, without revealing their owners.
+ */
 import { z } from "zod";
 import type { Bits, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
 import { add, constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
@@ -12,15 +14,18 @@ const schema = z.strictObject({
 	name: z.literal("extremes"),
 	column: columnName,
 	bounds: boundsSchema,
-	end: z.enum(["largest", "smallest"]).default("largest").describe("which values are told"),
-	top: z.int().min(1).max(100).default(10).describe("how many values are told, the outermost one first"),
+	end: z
+		.enum(["largest", "smallest"])
+		.default("largest")
+		.describe("whether to reveal the largest or the smallest values"),
+	top: z.int().min(1).max(100).default(10).describe("number of values to reveal, most extreme first"),
 	where: whereSchema,
 	minimumRecords: z
 		.int()
 		.min(1)
 		.max(1_000_000)
 		.default(10)
-		.describe("no value of fewer records of all together is told"),
+		.describe("no value is revealed if all organizations together have fewer records"),
 });
 type Choice = z.infer<typeof schema>;
 

@@ -1,7 +1,4 @@
-/**
- * Which groups have the most records of all organizations together, or the largest sum of a column, without any group's
- * number.
- */
+/** Ranks groups by their total number of records, or by the sum of a column, without revealing the totals. */
 import { z } from "zod";
 import type { Bit, Bits, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
 import { add, constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
@@ -15,10 +12,15 @@ import type { ProgramCircuit } from "../programCircuit.ts";
 const schema = z.strictObject({
 	name: z.literal("largest_groups"),
 	by: groupsSchema,
-	compared: comparedSchema("sum").describe("what groups are compared by"),
-	top: z.int().min(1).max(20).default(1).describe("how many groups are told, the largest one first"),
+	compared: comparedSchema("sum").describe("measure by which groups are ranked"),
+	top: z
+		.int()
+		.min(1)
+		.max(20)
+		.default(1)
+		.describe("number of groups to reveal, largest first. Secret sharing can rank at most 100 groups"),
 	...groupKeys,
-	minimumRecords: groupKeys.minimumRecords.describe("groups with fewer records of all are not told"),
+	minimumRecords: groupKeys.minimumRecords.describe("a group with fewer records in total is never revealed"),
 });
 type Choice = z.infer<typeof schema>;
 
@@ -27,7 +29,7 @@ const COUNT_BITS = 30;
 
 export const largestGroups: GarbledProgram<Choice> = {
 	name: "largest_groups",
-	summary: "the groups with the most records of all organizations together, or the largest sum of a column",
+	summary: "the groups with the most records across all organizations, or the largest sum of a column",
 	schema,
 	write: ({ by, compared, top, minimumRecords }, circuit) => {
 		const lanes = lanesFor(by);

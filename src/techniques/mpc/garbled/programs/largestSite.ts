@@ -1,4 +1,7 @@
-/** Which organization has the most records, or the largest sum or mean of a column: nobody learns how much anybody has. */
+/**
+ * Finds the organization with the most records, or the largest sum or mean of a column, without revealing any
+ * amount.
+ */
 import { z } from "zod";
 import type { Bit, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
 import { constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
@@ -10,10 +13,10 @@ import type { GarbledProgram } from "../program.ts";
 
 const schema = z.strictObject({
 	name: z.literal("largest_site"),
-	compared: comparedSchema("sum", "mean").describe("what organizations are compared by"),
+	compared: comparedSchema("sum", "mean").describe("measure by which organizations are compared"),
 	...groupKeys,
 	minimumRecords: groupKeys.minimumRecords.describe(
-		"an organization with fewer records is not compared: it is never the largest",
+		"an organization with fewer records is never reported as the largest",
 	),
 });
 type Choice = z.infer<typeof schema>;

@@ -1,7 +1,7 @@
 /**
- * The median of a column over the records of two organizations, and nothing else of them. Both sort their values; then the
- * lower half of all is what is smaller of the first one's i-th from below and the second one's i-th from above, and the
- * median is the largest of that half.
+ * The median of a column over two organizations' records. Each sorts its values locally. The lower half of
+ * the union consists of the minima of the first one's i-th smallest and the second one's i-th largest value,
+ * and the median is the maximum of that half.
  */
 import { z } from "zod";
 import { AlthingError } from "../../../../../crypto/error.ts";
@@ -32,7 +32,7 @@ const schema = z.strictObject({
 		.min(1)
 		.max(2 ** 16)
 		.default(10)
-		.describe("no median of fewer records of both together is told"),
+		.describe("the median is withheld if both organizations together have fewer records"),
 });
 type Choice = z.infer<typeof schema>;
 
@@ -46,7 +46,7 @@ export const median: GarbledProgram<Choice> = {
 		if (circuit.contributors !== 2)
 			throw new AlthingError(
 				"job.invalid",
-				`The program median is for the records of two organizations, not ${circuit.contributors}: name two under data.from, or take program quantiles of protocol secret_sharing.`,
+				`The median program needs the records of two organizations, not ${circuit.contributors}. List two in data.from, or use the quantiles program with protocol secret_sharing.`,
 			);
 		const lanes = lanesToOrder(Math.max(2, sharedRowCap(recordsPerSite)));
 		const first = circuit.numbersOf("ascending", 0, VALUE_BITS, lanes);

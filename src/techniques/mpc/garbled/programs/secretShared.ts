@@ -1,6 +1,6 @@
 /**
- * Who or what is the largest, on shares: the questions of garbled circuits, for any number of organizations. Inputs and
- * answers are the same, so that a job may take either protocol.
+ * Secret-shared forms of `largest_site` and `largest_groups`, for any number of organizations. They have the
+ * same inputs and results as the garbled programs, so a job can use either protocol.
  */
 import { AlthingError } from "../../../../../crypto/error.ts";
 import { boundedInputs, sumOf } from "../../arithmetic/bounds.ts";
@@ -24,7 +24,7 @@ export const largestSiteUnderMpc = onShares(largestSite, () => [
 		if (sites < 2)
 			throw new AlthingError(
 				"job.invalid",
-				"Only one organization has records for this job: it is the largest.",
+				"Only one organization has records for this job, so there is nothing to compare.",
 			);
 		const values = Numbers.join(boundedInputs(circuit, "value", 1, TOTALS));
 		const pairs = Array.from({ length: sites }, (_, i) => i).flatMap((i) =>
@@ -46,7 +46,7 @@ export const largestGroupsUnderMpc = onShares(
 			if (groups > MAX_COMPARED_GROUPS)
 				throw new AlthingError(
 					"job.invalid",
-					`On shares at most ${MAX_COMPARED_GROUPS} groups are compared, not ${groups}; protocol garbled_circuits takes more.`,
+					`Secret sharing compares at most ${MAX_COMPARED_GROUPS} groups, not ${groups}. Use protocol garbled_circuits for more.`,
 					{ groups },
 				);
 			const summed = (name: string, range: Range) =>

@@ -1,4 +1,4 @@
-/** What an organization shares of its columns for correlations and regressions. */
+/** Computes the moments or joined columns that an organization shares for correlations and regressions. */
 import { z } from "zod";
 import { clamp, rangeOf } from "../../../queries/localVector.ts";
 import { columnNamed, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
@@ -19,7 +19,7 @@ export const measures = z
 	.max(64)
 	.refine(
 		(columns) => new Set(columns.map(({ column }) => column)).size === columns.length,
-		"columns must differ",
+		"each column may appear only once",
 	);
 
 /** @param inputs the names that the circuit asks for, which show whether it is joined, noised or exact */

@@ -1,4 +1,4 @@
-/** What people are told of a number that follows from noised ones. */
+/** Propagates the noise of differential privacy to derived values, by the delta method. */
 export interface Spread {
 	/** Null where the noise leaves nothing that it could follow from. */
 	readonly value: number | null;

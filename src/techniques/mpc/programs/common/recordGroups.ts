@@ -1,4 +1,7 @@
-/** What organizations share of their records by group, and the keys that all programs on groups have. */
+/**
+ * Per-group counts and sums of an organization's records, and the job file keys that programs on groups have
+ * in common.
+ */
 import { z } from "zod";
 import { recordCap, statedRecordCap } from "../../../../jobs/keys/recordCap.ts";
 import { clamp } from "../../../queries/localVector.ts";
@@ -21,7 +24,7 @@ export const groupKeys = {
 		.max(1_000_000)
 		.default(10)
 		.describe(
-			"results of fewer records are not opened; without effect where the job has a privacy promise, whose noise covers any number",
+			"results over fewer records are withheld. With joined columns, the result is withheld if fewer than about this many records account for a column's variance; normally distributed columns need about three times this many. No effect with differential privacy",
 		),
 	maximumRecordsPerSite: statedRecordCap.describe(
 		"public limit on the records of one organization, which refuses if its public size is larger. By default, the largest public size among the participants. No effect on differentially private or encrypted sums",
@@ -35,7 +38,7 @@ export const groupsSchema = z
 	.min(1)
 	.max(4)
 	.refine((dimensions) => groupCount(dimensions) <= MAX_GROUPS, `at most ${MAX_GROUPS} groups`)
-	.describe("one column or several; their groups are all combinations");
+	.describe("columns to group by; each combination of their values is a group");
 
 export interface GroupLimits {
 	readonly minimumRecords: number;

@@ -31,7 +31,7 @@ const MIN_DEVIATIONS = 5;
 
 export const correlation: Program<Choice> = {
 	name: "correlation",
-	summary: "correlations among columns over the records of all sites",
+	summary: "correlations among columns over all organizations' records",
 	schema,
 	field: "p127",
 	stages: (choice) => [

@@ -1,4 +1,4 @@
-/** Columns that different organizations hold of the same records. */
+/** Moments of vertically partitioned data, where organizations hold different columns of the same records. */
 import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import { boundedInputs, heldToZeros, sumOf } from "../../arithmetic/bounds.ts";
 import { type Bits, isAtLeast, isEqual, not } from "../../arithmetic/comparison.ts";

@@ -1,6 +1,7 @@
 /**
- * Least squares over the records of all sites. The equations are solved under MPC, and what a
- * regression's table has is opened: mean and standard deviation of each column, coefficients, standard errors, R squared.
+ * Least squares over all organizations' records. The normal equations are solved under MPC. The opened values
+ * give a regression table: each column's mean and standard deviation, the coefficients, their standard
+ * errors, and R squared.
  */
 import { z } from "zod";
 import { nearest } from "../../arithmetic/comparison.ts";
@@ -24,8 +25,12 @@ import { exactTable, SOLUTION_BITS, SUM_BITS } from "./regressionTable.ts";
 const schema = z
 	.strictObject({
 		name: z.literal("linear_regression"),
-		target: measure.describe("column that is explained, with public bounds"),
-		features: measures.min(1).describe("columns that explain it"),
+		target: measure.describe("the dependent variable, with public bounds"),
+		features: measures
+			.min(1)
+			.describe(
+				"the explanatory columns, with public bounds. Joined columns are rounded to 1/131,072 of their bounds, and differentially private ones to 1/2048",
+			),
 		ridge: z
 			.number()
 			.min(0)
@@ -38,7 +43,7 @@ const schema = z
 	})
 	.refine(
 		({ target, features }) => features.every(({ column }) => column !== target.column),
-		"the target cannot explain itself",
+		"the target must not also be a feature",
 	);
 type Choice = z.infer<typeof schema>;
 
@@ -48,7 +53,7 @@ const MAX_SLOPE = 2 ** (DAMPING_BITS / 2 + 1);
 
 export const linearRegression: Program<Choice> = {
 	name: "linear_regression",
-	summary: "how one column follows from others: coefficients, standard errors and R squared",
+	summary: "least-squares regression with coefficients, standard errors and R squared",
 	schema,
 	field: "p127",
 	stages: (choice) => [

@@ -1,4 +1,7 @@
-/** Records by group: how many there are, and the mean of a column in each. */
+/**
+ * The `histogram` and `group_by` programs: the number of records in each group, and a column's mean and
+ * standard deviation.
+ */
 import { z } from "zod";
 import { warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { countEstimate } from "../../../queries/estimate.ts";
@@ -28,7 +31,7 @@ const groupBySchema = z.strictObject({
 
 export const histogram: Program<z.infer<typeof histogramSchema>> = {
 	name: "histogram",
-	summary: "how many records of all sites there are in each group",
+	summary: "the number of records in each group, over all organizations",
 	schema: histogramSchema,
 	field: "p127",
 	stages: (choice) => [(circuit) => openGroups(circuit, groupCount(choice.by), ["records"], choice)],

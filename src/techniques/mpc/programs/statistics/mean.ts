@@ -1,4 +1,4 @@
-/** Mean and variance of one column over the records of all sites. */
+/** The mean and variance of one column over all organizations' records. */
 import { z } from "zod";
 import { warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { rangeOf } from "../../../queries/localVector.ts";
@@ -16,7 +16,7 @@ const varianceSchema = z.strictObject({ name: z.literal("variance"), ...keys });
 
 export const mean: Program<z.infer<typeof meanSchema>> = {
 	name: "mean",
-	summary: "the mean of one column over the records of all sites, and their number",
+	summary: "the mean of one column and the number of records, over all organizations",
 	schema: meanSchema,
 	field: "p127",
 	stages: (choice) => [(circuit) => openGroups(circuit, 1, ["records", "deviations"], choice)],
@@ -37,7 +37,7 @@ export const mean: Program<z.infer<typeof meanSchema>> = {
 
 export const variance: Program<z.infer<typeof varianceSchema>> = {
 	name: "variance",
-	summary: "variance, mean and number of one column over the records of all sites",
+	summary: "the variance and mean of one column and the number of records, over all organizations",
 	schema: varianceSchema,
 	field: "p127",
 	stages: (choice) => [(circuit) => openGroups(circuit, 1, ["records", "deviations", "squares"], choice)],

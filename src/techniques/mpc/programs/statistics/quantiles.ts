@@ -1,10 +1,10 @@
 /**
- * Quantiles of one column over the records of all sites, to the resolution of a public grid.
+ * Quantiles of one column over all organizations' records, at the resolution of a public grid.
  *
- * Organizations share how many of their records lie in each cell of the grid. The cell at which a rank is reached is searched
- * for in two steps of 64: all comparisons of a step at once, and between them the counts of the part that was found,
- * which nobody sees. Only the quantiles' cells are opened. With a privacy promise it is the noised tree of counts that
- * is opened, as for queries.
+ * Organizations share their number of records in each grid cell. A two-level, 64-way search finds the cell
+ * that contains each rank: all comparisons of a level run in parallel, and the first level obliviously
+ * selects the counts for the second. Only the quantiles' cells are opened. With differential privacy, a
+ * noised tree of counts is opened instead, as for queries.
  */
 import { z } from "zod";
 import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
@@ -31,7 +31,9 @@ const schema = z.strictObject({
 		.min(1)
 		.max(20)
 		.default([0.25, 0.5, 0.75])
-		.describe("a fraction's quantile is opened if minimumRecords records lie on either side of it"),
+		.describe(
+			"quantiles to compute; each is revealed only if minimumRecords records lie on either side of it",
+		),
 	...groupKeys,
 });
 type Choice = z.infer<typeof schema>;
@@ -50,7 +52,7 @@ const TREE_UNITS = 1024;
 
 export const quantiles: Program<Choice> = {
 	name: "quantiles",
-	summary: "values below which given fractions of the records of all sites lie",
+	summary: "quantiles of one column over all organizations' records",
 	schema,
 	field: "p127",
 	stages: (choice) => [

@@ -1,4 +1,4 @@
-/** The sum of one column over the records of all sites. */
+/** The sum of one column over all organizations' records. */
 import { z } from "zod";
 import { linearEstimate } from "../../../queries/estimate.ts";
 import { sumScale } from "../../../queries/localVector.ts";
@@ -16,7 +16,7 @@ const schema = z.strictObject({
 
 export const sum: Program<z.infer<typeof schema>> = {
 	name: "sum",
-	summary: "the sum of one column over the records of all sites",
+	summary: "the sum of one column over all organizations' records",
 	schema,
 	field: "p127",
 	stages: (choice) => [(circuit) => openGroups(circuit, 1, ["deviations"], choice)],

@@ -1,9 +1,9 @@
 /**
- * Kaplan-Meier curves over the records of all sites, and for two groups the log-rank test.
+ * Kaplan-Meier curves over all organizations' records, with the log-rank test for two groups.
  *
- * Sites share how many records end in each interval, by event or without. With d events among the n that are still
- * observed, the curve is the product of 1 - d / n up to each time (Kaplan and Meier 1958). Numbers at risk and of events
- * are not opened, but the curves are, to a thousandth: below about a thousand records, their steps reveal these numbers.
+ * Organizations share their numbers of events and censorings in each interval. With d events among n records
+ * at risk, the curve is the running product of 1 - d / n (Kaplan and Meier 1958). Only the curves are opened,
+ * to a thousandth. Below about a thousand records, their steps reveal d and n.
  */
 import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { normalTail } from "../../../../privacy/accounting/numerics/normal.ts";

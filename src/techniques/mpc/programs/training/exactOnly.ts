@@ -1,3 +1,4 @@
+/** The refusal of differential privacy by programs that have no noised form. */
 import { AlthingError } from "../../../../../crypto/error.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 
@@ -6,6 +7,6 @@ export function requireExactJob({ isPrivate }: StageCircuit, program: string): v
 	if (isPrivate)
 		throw new AlthingError(
 			"job.invalid",
-			`${program} cannot promise its records privacy. Train by secure sums (technique: federated_learning) for a private model, or run this with privacy.mechanism none.`,
+			`${program} does not support differential privacy. Use technique federated_learning for a differentially private model, or set privacy.mechanism: none.`,
 		);
 }

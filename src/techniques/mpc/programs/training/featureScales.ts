@@ -1,4 +1,4 @@
-/** How the numbers that a model learns from relate to the columns' own units. */
+/** The scaling between a model's inputs and the columns' original units. */
 
 import { FeatureEncoder } from "../../../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../../../data/schema.ts";

@@ -1,4 +1,4 @@
-/** The keys of the programs that train a logistic regression, the choice of their solver, and what they share. */
+/** The job file keys, solver choice and inputs of the programs that train a logistic regression. */
 import { z } from "zod";
 import { AlthingError } from "../../../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../../data/schema.ts";
@@ -24,25 +24,29 @@ const TWO_PARTY_COST = 5.5;
 export const logisticKeys = {
 	positive: z
 		.strictObject({ column: columnName, equals: z.union([z.string().min(1).max(200), z.number()]) })
-		.describe("records that the model is to tell from all others"),
+		.describe("condition that defines the positive class"),
 	...trainingKeys,
 	steps: z
 		.int()
 		.min(1)
 		.max(200)
 		.optional()
-		.describe(`by default ${IRLS_STEPS} for irls, and ${APPROXIMATE_STEPS} for the other solvers`),
+		.describe(
+			`number of training steps; by default ${IRLS_STEPS} for irls and ${APPROXIMATE_STEPS} for the other solvers`,
+		),
 	batches: z
 		.int()
 		.min(1)
 		.max(1000)
 		.default(1)
-		.describe("parts that the rows are divided into; each step takes one, in turn"),
+		.describe(
+			"number of batches; each step uses the next one. With fewer steps than batches, the last batches are never used",
+		),
 	solver: z
 		.enum(["irls", "newton", "descent"])
 		.optional()
 		.describe(
-			"irls: Newton's method, accurate enough for inference; newton: approximate, with a fixed Hessian; descent: approximate, with the fewest messages. By default irls, and newton for large jobs",
+			"irls: Newton's method with a sigmoid accurate to 1e-6, suitable for inference; it has converged if the last step moved no log-odds by more than 1/16. newton: approximate, with a fixed Hessian. descent: approximate, with the fewest messages. The default is irls, or newton for large jobs and if batches, rate or sigmoid: narrow is set. Forcing irls on a large job may need higher policy.maximumMemoryMiB and network.limits.maximumPayloadMiB at every node",
 		),
 	rate: z
 		.number()
@@ -50,7 +54,7 @@ export const logisticKeys = {
 		.max(8)
 		.optional()
 		.describe(
-			"of a step; by default 1 for newton, and for descent 4 over the number of coefficients, which no data make diverge",
+			"learning rate; by default 1 for newton, and for descent 4 divided by the number of coefficients, which is stable for any data",
 		),
 	l2: z
 		.number()
@@ -58,13 +62,13 @@ export const logisticKeys = {
 		.max(1)
 		.optional()
 		.describe(
-			`penalty on large coefficients. By default ${CLASSIFIER_L2} for the classifier, and none for the odds ratios`,
+			`L2 penalty: the loss is the mean log loss plus l2/2 times the squared norm of the scaled coefficients and intercept. By default ${CLASSIFIER_L2} for the classifier, and none for the odds ratios. l2: 0 with heldOut: 0 fits one model and halves the cost. scoring needs l2: 0 for maximum likelihood probabilities. With approximate solvers, padding rows strengthen the penalty`,
 		),
 	sigmoid: z
 		.enum(["wide", "narrow"])
 		.default("wide")
 		.describe(
-			"of the approximate solvers. wide: within 0.011; narrow: a third of the messages, for records that are hard to tell apart, and diverges with others",
+			"sigmoid of the approximate solvers. wide is accurate to 0.011. narrow needs a third of the messages and works best with l2: 0.01, but diverges on well-separated classes, and no model is then revealed",
 		),
 };
 
@@ -90,7 +94,7 @@ export function takesIrls(
 	if (asksApproximate && needsIrls)
 		throw new AlthingError(
 			"job.invalid",
-			`program.solver irls, which an l2 below ${CLASSIFIER_L2} requires, takes no other solver, batches, rate or narrow sigmoid. Leave these keys out.`,
+			`program.solver irls, which an l2 below ${CLASSIFIER_L2} requires, cannot be combined with another solver, batches, rate or sigmoid: narrow. Leave these keys out.`,
 		);
 	if (asksApproximate || needsIrls) return needsIrls;
 	const { parties, contributors } = circuit;

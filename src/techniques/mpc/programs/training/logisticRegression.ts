@@ -21,7 +21,7 @@ import { featureNames, hasFullBatches, revealedByTraining, rowsOf, sharedRows } 
 
 const schema = z
 	.strictObject({ name: z.literal("logistic_regression"), ...logisticKeys })
-	.refine(hasFullBatches, "a batch has at least 4 rows of each site");
+	.refine(hasFullBatches, "each batch must have at least 4 rows per organization");
 type Choice = z.infer<typeof schema>;
 
 /** Of scores whose sign is asked for. */
@@ -29,7 +29,7 @@ const SCORE_BITS = 8;
 
 export const logisticRegression: Program<Choice> = {
 	name: "logistic_regression",
-	summary: "odds ratios of an outcome, a classifier for it, and how often that is right",
+	summary: "odds ratios of an outcome, a classifier for it, and its test accuracy",
 	schema,
 	field: "p127",
 	stages: (choice, description) => [

@@ -1,14 +1,15 @@
 /**
- * The approximate solvers of logistic regression under MPC: much cheaper than logisticNewton.ts, and enough to classify.
+ * The approximate solvers of logistic regression under MPC. They are much cheaper than logisticNewton.ts, and
+ * accurate enough for classification.
  *
- * With `solver: newton` gradients are multiplied with the inverse of X'X / 4 + l2 I, which bounds the curvature of the
- * loss wherever the model is (Boehning and Lindsay 1988): no rate has to be chosen. Each step begins a bit
- * beyond the last model (Nesterov 1983), which halves their number.
+ * `solver: newton` multiplies gradients by the inverse of X'X / 4 + l2 I, a global bound on the Hessian
+ * (Boehning and Lindsay 1988), so it needs no learning rate. Nesterov momentum (1983) halves the number of
+ * steps.
  *
- * What stands for the sigmoid is as near to it as the training needs, for scores far larger than any that training comes
- * to. The narrow polynomial leaves [0, 1] for scores beyond 8, as records that are easily told apart have them, and the
- * model may run away. So a step begins only with a model whose scores are below {@link largestScore} for any record, and
- * with zeros otherwise (lengthChecks.ts). Whoever opens what follows from a model multiplies it with
+ * The wide sigmoid approximation holds far beyond the scores that training reaches. The narrow polynomial
+ * leaves [0, 1] for scores beyond 8, which well-separated classes produce, and the model may then diverge. So
+ * a step starts from the current model only if no possible record scores above {@link largestScore}, and from
+ * zeros otherwise (lengthChecks.ts). Any output derived from the model must be multiplied by
  * {@link TrainedModel.isBounded}.
  */
 import type { DatasetSchema } from "../../../../data/schema.ts";
@@ -22,7 +23,7 @@ import { APPROXIMATE_STEPS, CLASSIFIER_L2, type LogisticChoice } from "./logisti
 import { batchRows, featureNames, rowsOf, sharedRows } from "./trainingRecords.ts";
 
 /** For people, where a model was not bounded. */
-export const DIVERGED = "the training diverged: take sigmoid: wide, a smaller rate or a larger l2";
+export const DIVERGED = "the training diverged: use sigmoid: wide, a smaller rate or a larger l2";
 
 /** Of any record, while all numbers fit: the narrow polynomial makes some hundreds of it. */
 const MAX_NARROW_SCORE = 64;

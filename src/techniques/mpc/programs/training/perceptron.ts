@@ -1,7 +1,7 @@
 /**
- * A small perceptron that is trained on the records of all sites, which stay on shares: one hidden layer, an output for
- * each class, plain descent on batches. All activations are the polynomial in place of the sigmoid; that the model does
- * not run away is checked as for logistic regressions (logisticTraining.ts).
+ * A small multilayer perceptron, trained on all organizations' secret-shared records by mini-batch gradient
+ * descent. It has one hidden layer and one output per class. All activations use the cubic approximation of
+ * the sigmoid, and divergence is checked as in logisticTraining.ts.
  */
 import { z } from "zod";
 import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
@@ -36,22 +36,24 @@ const schema = z
 	.strictObject({
 		name: z.literal("perceptron"),
 		target: categoricalSchema.describe(
-			"column whose categories the model is to tell; records of others are left out",
+			"column to predict, with its categories; records of other categories are left out",
 		),
 		...trainingKeys,
-		hidden: z.int().min(1).max(8).default(4).describe("units of the hidden layer"),
+		hidden: z.int().min(1).max(8).default(4).describe("number of hidden units"),
 		steps: z.int().min(1).max(500).default(100),
 		batches: z
 			.int()
 			.min(1)
 			.max(1000)
 			.default(8)
-			.describe("parts that the rows are divided into; each step takes one"),
-		rate: z.number().min(0.25).max(2).default(1).describe("of a step, to a quarter"),
-		l2: z.number().min(0).max(0.1).default(0.001).describe("penalty on large weights"),
+			.describe(
+				"number of batches; each step uses the next one. With fewer steps than batches, the last batches are never used",
+			),
+		rate: z.number().min(0.25).max(2).default(1).describe("learning rate, with a precision of about 0.25"),
+		l2: z.number().min(0).max(0.1).default(0.001).describe("L2 penalty on the weights"),
 	})
 	.refine(({ target }) => target.categories.length <= 10, "at most 10 categories")
-	.refine(hasFullBatches, "a batch has at least 4 rows of each site");
+	.refine(hasFullBatches, "each batch must have at least 4 rows per organization");
 type Choice = z.infer<typeof schema>;
 
 /** Of hidden units, for any record: what decides how large all later numbers may be. */
@@ -72,7 +74,7 @@ const FIXED_STEPS: AnswerWarning = {
 
 export const perceptron: Program<Choice> = {
 	name: "perceptron",
-	summary: "a network with one hidden layer that tells categories, and how often it is right",
+	summary: "a classifier with one hidden layer, and its test accuracy",
 	schema,
 	field: "p127",
 	stages: (choice, description) => [
@@ -113,7 +115,7 @@ export const perceptron: Program<Choice> = {
 		if (outputs.isBounded![0] === 0n)
 			return {
 				hidden: null,
-				...diverged("the training diverged: take a larger l2, a smaller rate, or fewer steps"),
+				...diverged("the training diverged: use a larger l2, a smaller rate, or fewer steps"),
 			};
 		const weights = (name: string, row: number, columns: number) =>
 			Object.fromEntries(

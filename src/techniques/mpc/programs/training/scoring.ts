@@ -47,7 +47,7 @@ const schema = z
 		...keys,
 		scored: z.strictObject({
 			where: whereSchema.describe(
-				"which records are scored; they may be trained on, too, unless program.where leaves them out",
+				"records to score; they are also used for training unless program.where excludes them. Log-odds are revealed to 1/64",
 			),
 			recordsPerSite: z
 				.int()
@@ -57,7 +57,7 @@ const schema = z
 				.describe("has no effect: all matching records are scored"),
 		}),
 	})
-	.refine(hasFullBatches, "a batch has at least 4 rows of each site");
+	.refine(hasFullBatches, "each batch must have at least 4 rows per organization");
 type Choice = z.infer<typeof schema>;
 
 const WORKING_BITS = 16;

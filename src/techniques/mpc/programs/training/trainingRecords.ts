@@ -1,4 +1,7 @@
-/** Records that are trained on, as sites share them: numbers in [-1, 1] by public bounds, as many rows from each site. */
+/**
+ * Training rows as organizations share them: scaled to [-1, 1] by public bounds, and padded to the same
+ * number at each organization.
+ */
 import { z } from "zod";
 import { AlthingError } from "../../../../../crypto/error.ts";
 import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
@@ -20,7 +23,9 @@ export const trainingKeys = {
 	features: measures
 		.min(1)
 		.optional()
-		.describe("columns to learn from, with public bounds; all features of the data description by default"),
+		.describe(
+			"feature columns, with public bounds; by default, all features of the dataset's schema. A categorical column has one feature per category, so only differences between their coefficients are determined",
+		),
 	where: whereSchema,
 	recordsPerSite: z
 		.int()
@@ -35,7 +40,7 @@ export const trainingKeys = {
 		.min(0)
 		.max(0.5)
 		.default(0.2)
-		.describe("share of the rows that are not trained on, but tell how good the model is; 0: nothing tells"),
+		.describe("fraction of the rows in the test set; with 0, no accuracy is reported"),
 };
 
 export interface TrainingChoice {
@@ -81,7 +86,7 @@ export function featureNames(
 	if (description.features.scale === "none")
 		throw new AlthingError(
 			"job.invalid",
-			`The features of ${description.name} are tokens (scale: none); name the columns that are quantities under program.features.`,
+			`The features of ${description.name} are tokens (scale: none). List the numeric columns in program.features.`,
 		);
 	return new FeatureEncoder(description.features).inputs;
 }

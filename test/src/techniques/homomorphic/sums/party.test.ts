@@ -170,7 +170,7 @@ it("refuses jobs that would tell more than a sum of many", () => {
 		expect.objectContaining({ code: "job.invalid", message: expect.stringMatching(message) });
 	expect(() => exactJob({ program: { name: "mean", ...age } })).toThrow(invalid(/minimumRecords: 1/));
 	expect(() => exactJob({ program: { name: "quantiles", ...age, minimumRecords: 1 } })).toThrow(
-		invalid(/promise/),
+		invalid(/Use differential privacy/),
 	);
 	expect(() => exactJob({ program: { name: "perceptron" } })).toThrow(
 		expect.objectContaining({
@@ -204,7 +204,7 @@ it("opens the sum alone, in several ciphertexts where one is too small", async (
 		"parts",
 		"sums",
 	]);
-	for (const party of parties) expect(() => party.share({})).toThrow(/begins again/);
+	for (const party of parties) expect(() => party.share({})).toThrow(/the sum restarts/);
 	const disclosed = parties.map((party, place) => party.disclose(0, states[place]!)[1]!);
 	const open = (received: readonly Uint8Array[]) => parties[1]!.open(0, states[1]!, received);
 	expect(readResult(await open(disclosed))).toEqual(expectedOf(circuit, inputs as never));

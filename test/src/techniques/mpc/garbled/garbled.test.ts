@@ -79,18 +79,22 @@ describe("three organizations and a garbled circuit", () => {
 	const inputs = [5, 6, 7].map((x) => ({ x: of(x) }));
 
 	it.each([
-		["a garbler that gives out another seed", flipped(last, 0, 0, 1), /do not send the same/],
+		["a garbler that gives out another seed", flipped(last, 0, 0, 1), /garblers sent different messages/],
 		// Which of the two hashes of a sum is looked at is random.
-		["other hashes of labels", flipped(() => 0, 1, 0, 2, 32), /do not send the same/],
-		["a wrong label", flipped(last, 1, 0, 2), /do not send the same/],
-		["a wrong label of the second garbler", flipped(last, 1, 1, 2), /do not send the same/],
-		["a wrong label that hides sums", flipped(() => 2 * 64 * 16, 1, 1, 2), /do not send the same/],
-		["a changed gate", flipped(last, 2, 0, 2), /do not send the same/],
-		["a result that is none", flipped(last, -1, 2, 0), /party 3 told a result that is none/],
+		["other hashes of labels", flipped(() => 0, 1, 0, 2, 32), /garblers sent different messages/],
+		["a wrong label", flipped(last, 1, 0, 2), /garblers sent different messages/],
+		["a wrong label of the second garbler", flipped(last, 1, 1, 2), /garblers sent different messages/],
+		[
+			"a wrong label that hides sums",
+			flipped(() => 2 * 64 * 16, 1, 1, 2),
+			/garblers sent different messages/,
+		],
+		["a changed gate", flipped(last, 2, 0, 2), /garblers sent different messages/],
+		["a result that is none", flipped(last, -1, 2, 0), /party 3 sent invalid output labels/],
 		[
 			"two meanings of a result",
 			flipped(last, -1, 1, 2),
-			/do not send the same.* may have learned the result/,
+			/garblers sent different messages.* may have learned the result/,
 		],
 	])("end with %s", (_, tamper, message) => {
 		expect(() => computeGarbled(sums(1), inputs, tamper)).toThrow(message);
@@ -128,9 +132,9 @@ describe("two organizations and a garbled circuit", () => {
 	});
 
 	it.each([
-		["an offer that is none", 0, 1, /party 2 chose its labels/],
-		["answers that are none", 1, 0, /party 1 chose its labels/],
-		["choices that do not hold together", 2, 1, /party 2 chose its labels in a way/],
+		["an offer that is none", 0, 1, /party 2 sent an inconsistent oblivious transfer/],
+		["answers that are none", 1, 0, /party 1 sent an inconsistent oblivious transfer/],
+		["choices that do not hold together", 2, 1, /party 2 sent an inconsistent oblivious transfer/],
 	])("end with %s", (_, turn, from, message) => {
 		const broken: Tamper = (now, sender, messages) =>
 			now === turn && sender === from ? messages.map((bytes) => bytes.map((byte) => byte ^ 255)) : messages;
@@ -159,7 +163,7 @@ describe("two organizations and a garbled circuit", () => {
 		expect(() => computeGarbled(circuit, inputs, cut)).toThrow(/party 1 sent \d+ bytes/);
 		const other: Tamper = (turn, from, messages) =>
 			turn === -1 && from === 1 ? messages.map((bytes) => bytes.map((byte) => byte ^ 1)) : messages;
-		expect(() => computeGarbled(circuit, inputs, other)).toThrow(/result is none of the circuit's/);
+		expect(() => computeGarbled(circuit, inputs, other)).toThrow(/output labels are invalid/);
 	});
 });
 
