@@ -1,4 +1,4 @@
-/** Figures and times as people read them. What is missing is a dash. */
+/** Formats numbers and times for display. A missing value is shown as a dash. */
 type Maybe<T> = T | null | undefined;
 
 export const MISSING = "–";

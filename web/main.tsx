@@ -1,4 +1,4 @@
-/** The dashboard: a client of the admin RPC like any other. */
+/** The dashboard's entry point. The dashboard is an ordinary client of the admin RPC. */
 import { render } from "preact";
 import { App } from "./frame/App.tsx";
 import { signIn } from "./frame/signIn.ts";

@@ -1,4 +1,4 @@
-/** The jobs of a node: those of its federation, while it is a member of one, and those of its organization alone. */
+/** All jobs of a node: those of its federation, while it is a member, and its single-organization jobs. */
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
@@ -149,7 +149,7 @@ export class AllJobs implements JobService {
 		if (federated !== undefined) return federated;
 		throw new AlthingError(
 			"federation.not_member",
-			"this node is not a member of a federation, in which such jobs run; `althing federation show` tells where it stands, and a job with `technique: differential_privacy` needs none",
+			"this job needs a federation, and this node is not a member of one. Check with `althing federation show`, or train locally with `technique: differential_privacy`",
 		);
 	}
 }

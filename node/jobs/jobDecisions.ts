@@ -1,4 +1,4 @@
-/** What this organization answers when a job is proposed: by its policy, or by a person. */
+/** Answers job proposals for this organization, either by policy or by a person's decision. */
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
@@ -83,7 +83,7 @@ export class JobDecisions {
 			await this.#refuse(job, verdict.reason, { by: "policy", code: verdict.code });
 		else if (job.agreement.isOpen) {
 			const { name } = job.spec;
-			const data = { message: `job ${name} waits for a person's approval`, name };
+			const data = { message: `job ${name} is waiting for approval`, name };
 			this.#options.publish({ type: "job.approval_wanted", job: job.jobId, data });
 		}
 	}
@@ -107,7 +107,7 @@ export class JobDecisions {
 			const budget = this.costOf(spec, plan);
 			return { ...refusal, ...(budget && { budget }) };
 		} catch (error) {
-			this.#options.log.debug({ job: jobId, err: error }, "no outlook on the budget");
+			this.#options.log.debug({ job: jobId, err: error }, "could not estimate the job's budget cost");
 			return refusal;
 		}
 	}
@@ -205,7 +205,10 @@ export class JobDecisions {
 			await this.#parts.starting.of(job);
 			return verdict;
 		} catch (error) {
-			this.#options.log.warn({ job: job.jobId, err: error }, "the job is left to a person");
+			this.#options.log.warn(
+				{ job: job.jobId, err: error },
+				"the starting model is unavailable, so the job needs manual approval",
+			);
 			return { decision: "ask" };
 		}
 	}
@@ -228,7 +231,7 @@ export class JobDecisions {
 				decision: "refuse",
 				code: "job.old_noise",
 				reason:
-					"the job started under release 0.1 and keeps its noise, which is too little for who joins now; submit it again",
+					"the job started under release 0.1, and its noise is too low for new participants. Submit it again",
 			};
 		}
 		const verdict = await judgeJob({
@@ -274,5 +277,9 @@ function requireAllowed({ jobId }: JobRuntime, verdict: Acceptance): void {
 
 function requireUndecided({ jobId, agreement }: JobRuntime): void {
 	if (agreement.ownResponse === undefined && agreement.isOpen) return;
-	throw new AlthingError("job.decided", `job ${jobId} has been decided here already`, { job: jobId });
+	throw new AlthingError(
+		"job.decided",
+		`this organization has already decided on job ${jobId}, or the job is closed to new participants`,
+		{ job: jobId },
+	);
 }

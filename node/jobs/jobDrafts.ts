@@ -1,3 +1,4 @@
+/** Validates, resolves and plans a job file before it is signed or checked. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
 import {
@@ -52,7 +53,7 @@ export class JobDrafts {
 		if (start === undefined || (await this.#options.startingModels.find(start)) !== undefined) return;
 		throw new AlthingError(
 			"job.no_starting_model",
-			`there is no model ${start.hash} here: read it from its file with \`althing model import\`, or take the hash of one that was trained here from \`althing model show\`; a trainer that was started again has other parameters: take \`model\` anew from \`althing trainer show\``,
+			`model ${start.hash} is not on this node. Import it with \`althing model import\`, or use a hash from \`althing model show\`. A restarted trainer has new parameters, so copy \`model\` from \`althing trainer show\` again`,
 			{ model: start.hash },
 		);
 	}

@@ -1,4 +1,4 @@
-/** What becomes of jobs here: takes what they tell, keeps their states, and lends them their places. */
+/** Handles the events of running jobs: stores their states, records their rounds and manages their slots. */
 
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf } from "../../crypto/error.ts";
@@ -62,8 +62,9 @@ export interface JobParts {
 export const ROUNDS_TOPIC = "rounds";
 /** Between two announcements of a job: every member checks and forwards each, and only one that is behind needs any. */
 const ANNOUNCEMENT_PAUSE_MS = 2000;
+/** Stored as a reason and compared after a restart, so the wording must not change. */
 const MISSED = "the others started it without this organization";
-const JOINABLE = "the others have started it; who approves it joins them from a later round on";
+const JOINABLE = "the job has started without this organization; approve it to join from a later round";
 
 export class JobProgress {
 	readonly #options: JobProgressOptions;
@@ -94,7 +95,7 @@ export class JobProgress {
 			}
 			case "failed": {
 				const { error } = event;
-				log.error({ job: job.jobId, err: error }, "the job cannot run here");
+				log.error({ job: job.jobId, err: error }, "the job failed on this node");
 				await this.setState(job, "failed", error instanceof Error ? error.message : String(error), {
 					code: codeOf(error),
 				});
@@ -284,12 +285,13 @@ export class JobProgress {
 	async #finish(job: JobRuntime): Promise<void> {
 		try {
 			if (await job.run?.finish?.()) {
-				const message = "this organization's own model is ready: `althing model show` tells how it does";
+				const message =
+					"this organization's personalized model is ready; see `althing model show` for its metrics";
 				this.#publish(job, { type: "job.personal", data: { message } });
 			}
 		} catch (error) {
 			const { log } = this.#options;
-			log.error({ job: job.jobId, err: error }, "this organization's own model could not be finished");
+			log.error({ job: job.jobId, err: error }, "could not finish this organization's personalized model");
 		}
 		this.#forget(job.jobId);
 	}

@@ -1,3 +1,4 @@
+/** Builds the RPC's views of a job: its summary, details, live status and rounds. */
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
 import type { JobService } from "../api/jobs/jobService.ts";

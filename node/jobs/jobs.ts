@@ -256,9 +256,9 @@ export class Jobs implements Omit<JobService, "check"> {
 		if (only === undefined || found.length > 1) {
 			const why =
 				found.length > 1
-					? `"${prefix}" begins the ids of ${found.length} jobs; give more of it`
+					? `"${prefix}" matches ${found.length} jobs, so use a longer id`
 					: `there is no job ${prefix}`;
-			throw new AlthingError("job.not_found", `${why}; \`althing job ls\` lists them`, { job: prefix });
+			throw new AlthingError("job.not_found", `${why}. List jobs with \`althing job ls\``, { job: prefix });
 		}
 		return only;
 	}
@@ -381,7 +381,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	async continue(params: { job: string }): Promise<JobSummary> {
 		const job = this.find(params.job);
 		if (!job.agree()) {
-			const message = `job ${params.job} does not wait for anybody to agree that it goes on; \`althing job show\` has its state`;
+			const message = `job ${params.job} is not waiting for consent to continue. Check its state with \`althing job show\``;
 			throw new AlthingError("job.not_waiting", message, { job: job.jobId });
 		}
 		await this.#progress.setState(job, "running");
@@ -441,14 +441,14 @@ export class Jobs implements Omit<JobService, "check"> {
 		if (!this.#stopping) return;
 		throw new AlthingError(
 			"rpc.stopping",
-			"The node is stopping and begins no job. Try again when it is back.",
+			"The node is shutting down and cannot start a job. Try again after it restarts.",
 		);
 	}
 
 	#requireOpen(job: JobRuntime): void {
 		const state = this.#states.of(job.jobId);
 		if (state === "completed" || state === "aborted" || state === "rejected") {
-			throw new AlthingError("job.ended", `job ${job.jobId} is ${state} already`, { job: job.jobId, state });
+			throw new AlthingError("job.ended", `job ${job.jobId} is already ${state}`, { job: job.jobId, state });
 		}
 	}
 
@@ -459,7 +459,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		if (charter === undefined) {
 			throw new AlthingError(
 				"job.unknown_charter",
-				"the job names a charter version that this node does not know; it will once it has caught up",
+				"the job refers to a charter version that this node has not received yet. Try again after the node has caught up",
 			);
 		}
 		const jobId = jobIdOf(proposal);
@@ -530,31 +530,31 @@ export class Jobs implements Omit<JobService, "check"> {
 			if (message.kind !== "proposal") return;
 			const { proposal } = message;
 			if (proposal.federationId !== federationId || !verifyProposal(proposal)) {
-				log.warn({ peer: from }, "a job proposal that does not verify was dropped");
+				log.warn({ peer: from }, "dropped a job proposal that failed verification");
 				return;
 			}
 			const jobId = jobIdOf(proposal);
 			if (this.#jobs.has(jobId) || this.#states.isForgotten(jobId)) return;
 			const charter = this.#options.charterByHash(proposal.charterHash);
 			if (charter !== undefined && charter.version < this.#options.charter().version - 1) {
-				log.warn({ peer: from }, "a job proposal under a superseded charter was dropped");
+				log.warn({ peer: from }, "dropped a job proposal under a superseded charter");
 				return;
 			}
 			// Limits go by submitter, and anybody can make up keys: each proposal that is taken up is an entry in the log.
 			if (charter !== undefined && memberOf(charter, proposal.submitter) === undefined) {
-				log.warn({ peer: from }, "a job proposal that no member has signed was dropped");
+				log.warn({ peer: from }, "dropped a job proposal from a non-member");
 				return;
 			}
 			if (!hasRoom(this.#unstartedOf(proposal.submitter), this.#nowMs)) {
 				log.warn(
 					{ peer: from, submitter: proposal.submitter },
-					"a member has too many proposals that did not start: another one was dropped",
+					"dropped a job proposal because its submitter has too many unstarted jobs",
 				);
 				return;
 			}
 			this.#take(proposal, []);
 		} catch (error) {
-			log.warn({ peer: from, err: error }, "a job message was dropped");
+			log.warn({ peer: from, err: error }, "dropped a job message");
 		}
 	}
 
@@ -585,7 +585,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		try {
 			announced = roundAnnouncementSchema.parse(decodeCanonical(body, MAX_ANNOUNCEMENT_BYTES));
 		} catch (error) {
-			this.#options.log.warn({ peer: from, err: error }, "a malformed announcement was dropped");
+			this.#options.log.warn({ peer: from, err: error }, "dropped a malformed announcement");
 			return;
 		}
 		this.#jobs.get(announced.jobId)?.heardOfRound(from, announced.round);

@@ -1,3 +1,4 @@
+/** The dependencies and limits that the daemon passes to the job service. */
 import type { SigningKey } from "../../crypto/primitives/identity.ts";
 import type { LeaderTiming } from "../../protocols/aggregation/index.ts";
 import type { Charter } from "../../protocols/federation/index.ts";

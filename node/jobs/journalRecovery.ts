@@ -1,3 +1,4 @@
+/** Crash recovery: reconciles round history, budget charges and audit entries with the journal at startup. */
 import { hasCohorts } from "../store/jobRecords/cohortJobs.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { Runs } from "./runs/runs.ts";

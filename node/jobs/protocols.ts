@@ -1,4 +1,7 @@
-/** Which protocol a job takes that this organization proposes: estimated for the federation as it is, on this machine. */
+/**
+ * Chooses the protocol for a job that this organization proposes, from cost estimates for the current
+ * federation on this machine.
+ */
 
 import {
 	AUTOMATIC,

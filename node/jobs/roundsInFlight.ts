@@ -1,4 +1,4 @@
-/** Lets each job end the round that it is in before the node stops, and keeps it out of the next one. */
+/** Graceful shutdown: lets each job finish its current round, and keeps it out of the next. */
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";

@@ -1,6 +1,6 @@
 /**
- * A federation of one: in it this organization's jobs by itself are proposed, accepted, run and recorded like all
- * others, and nobody else hears of them.
+ * A federation with one member, in which single-organization jobs are proposed, accepted, run and recorded
+ * like any other job. No other node learns of them.
  */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -42,7 +42,7 @@ export function ownCharter(self: PeerId, organization: string): Charter {
 /** Nobody is there, and nobody comes. */
 export function nobodyElse(self: PeerId): Network {
 	const unreachable = async (to: PeerId): Promise<never> => {
-		throw new AlthingError("network.unreachable", `${to} has no part in this organization's own jobs`, {
+		throw new AlthingError("network.unreachable", `${to} cannot be reached from a single-organization job`, {
 			peer: to,
 		});
 	};

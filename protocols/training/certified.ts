@@ -1,4 +1,7 @@
-/** Proof that a round's result is the job's: the decision on the next round, which starts from it. */
+/**
+ * The proof that a round's result is final: the consensus decision on the next round, which starts from that
+ * result.
+ */
 import { z } from "zod";
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { type SumValue, sumValueSchema, valueHash } from "../aggregation/index.ts";

@@ -1,4 +1,7 @@
-/** Reads a job's records for what was certified in each round, and what of this site was opened. */
+/**
+ * Reads a job's write-ahead records to find each round's certified result, and which of this node's
+ * contributions may have been unmasked.
+ */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import type { SumRecord } from "../aggregation/index.ts";
 import { decisionIn } from "./checkpoint.ts";

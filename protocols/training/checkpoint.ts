@@ -1,4 +1,4 @@
-/** Where a job stands after a round, and what a participant finds in its journal after a restart. */
+/** Checkpoints: a job's position after a round, and how a participant restores it from its journal. */
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";

@@ -1,4 +1,6 @@
-/** What a training job is given, what it asks of its surroundings and what it tells them. */
+/**
+ * The interface of a training job: its options, the tasks that it requests and the outputs that it reports.
+ */
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";

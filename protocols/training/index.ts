@@ -1,16 +1,15 @@
 /**
- * Training: the rounds of one job, as each participant runs them.
+ * The federated training protocol, as each participant runs it.
  *
- * In every round each site contributes a masked, noised vector; what is decided on is one sum, and only that is opened;
- * every node applies it for itself. The decision on the next round names what that starts from, and so certifies the
- * result. The coordinator orders messages and may die or lie at any point: the next in line goes on.
- *
+ * In every round, each participant contributes a masked vector, with noise if the job is differentially
+ * private. BFT consensus decides on one sum. Only that sum is unmasked, and every node applies it locally.
+ * The next round's decision names the result that it starts from, which certifies that result. If the
+ * coordinator crashes or misbehaves, the next in line takes over.
  * @example
  * ```ts
  * const job = new TrainingJob({ self, federationId, jobId, electorate, initialState, ... });
  * perform(job.start(now));
- * perform(job.receive(from, decodeTrainingMessage(bytes), now, blob));
- * // on output { kind: "round", content }: a checkpoint; on { kind: "done" }: the end
+ * perform(job.receive(from, decodeTrainingMessage(bytes), now, blob)); * // on output { kind: "round", content }: a checkpoint; on { kind: "done" }: the end
  * ```
  */
 

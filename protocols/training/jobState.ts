@@ -1,6 +1,6 @@
 /**
- * The common state that a job stands at: as bytes, or, where they are many, by the name under which the disk has them.
- * A node that keeps several large models in memory for each job has no room left for the sums.
+ * A job's global state: the bytes themselves or, for a large state, a reference to the copy on disk. Keeping
+ * several large models per job in memory would leave no room for the sums.
  */
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { ValidationRules } from "../aggregation/configuration/validationRules.ts";

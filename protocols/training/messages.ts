@@ -1,4 +1,4 @@
-/** Wire messages of a training job, between its participants. */
+/** The wire messages between the participants of a training job. */
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { sumMessages } from "../aggregation/index.ts";

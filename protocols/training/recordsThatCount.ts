@@ -1,4 +1,4 @@
-/** What of a job's journal still matters when the node starts again. */
+/** Selects the write-ahead records of a job that are still needed after a restart. */
 import { lastCertifiedRound } from "./checkpoint.ts";
 import { decodeWriteAhead, type TrainingWriteAhead } from "./writeAhead.ts";
 

@@ -1,4 +1,6 @@
-/** What becomes of a round: computed alike by everybody from its decided sum, and certified by the next decision. */
+/**
+ * A round's result. Every participant computes it from the decided sum, and the next decision certifies it.
+ */
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";

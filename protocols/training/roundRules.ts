@@ -1,4 +1,7 @@
-/** What the sum of one round runs under: the same at everybody that starts from the same result. */
+/**
+ * The rules of one round's aggregation. All participants that start from the same result derive the same
+ * rules.
+ */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { MAX_SCREENINGS } from "../../src/techniques/training/robustness/leakageBound.ts";
 import {

@@ -1,4 +1,6 @@
-/** The graph of a session among selected participants: whether there is one, and which. */
+/**
+ * Chooses the masking graph for an aggregation session among selected participants, if a secure one exists.
+ */
 import { hasCode } from "../../crypto/error.ts";
 import type { SelectionRule } from "../../src/techniques/training/selection/select.ts";
 import { type CohortParameters, cohortParameters, corruptionAmong } from "../aggregation/index.ts";

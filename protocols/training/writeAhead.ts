@@ -1,4 +1,4 @@
-/** What a participant writes durably before it says anything that follows from it. */
+/** The training protocol's write-ahead records. Each is durable before any message that depends on it. */
 import { z } from "zod";
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";

@@ -1,4 +1,4 @@
-/** What stands around a plot: grid lines with their values, and legends. */
+/** Grid lines, axis labels and legends. */
 import { GRID, MUTED, SHADE } from "./colors.ts";
 import type { Scale, Tick } from "./scales.ts";
 import { type Box, rectangle, text, textWidthPx } from "./svg.ts";

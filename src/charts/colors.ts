@@ -1,4 +1,4 @@
-/** Colours of all charts. */
+/** The color palette of all charts. */
 
 export const INK = "#1f2933";
 export const MUTED = "#616e7c";

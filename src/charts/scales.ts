@@ -1,4 +1,4 @@
-/** From values to pixels, and the round values that an axis names. */
+/** Scales that map values to pixels, and round tick values for axes. */
 
 export type Interval = readonly [number, number];
 export type Scale = (value: number) => number;

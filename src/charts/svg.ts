@@ -1,4 +1,6 @@
-/** SVG as text: self-contained, without scripts, style sheets or fonts of its own. Lengths are pixels. */
+/**
+ * Builds self-contained SVG as text, without scripts, style sheets or embedded fonts. Lengths are in pixels.
+ */
 import { INK } from "./colors.ts";
 
 export type Attributes = Readonly<Record<string, string | number>>;

@@ -46,6 +46,6 @@ describe("many jobs at once", () => {
 		const model = { kind: "multilayer_perceptron", hidden: [512, 512] };
 		const { id } = await fleet.node(0).call("job.submit", { spec: { ...digitsJob(), name: "large", model } });
 		const detail = await fleet.node(1).untilJob(id, ({ state }) => state === "rejected");
-		expect(detail.reason).toMatch(/MiB of memory here, our policy allows 8/);
+		expect(detail.reason).toMatch(/MiB of memory on this node, but our policy allows 8/);
 	});
 });

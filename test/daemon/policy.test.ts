@@ -79,7 +79,7 @@ describe("a job outside the rules", () => {
 	it("is refused by the charter before anybody hears of it", { timeout: TEST_MS }, async () => {
 		await expect(submit({ epsilon: 9 })).rejects.toMatchObject({
 			code: "job.below_privacy_floor",
-			message: expect.stringContaining("epsilon 9 is above the allowed 8"),
+			message: expect.stringContaining("epsilon 9 exceeds the maximum of 8"),
 		});
 		await expect(
 			submit({}, { privacy: { mechanism: "none" }, training: { algorithm: "fedsgd", rounds: 2 } }),
@@ -106,7 +106,7 @@ describe("a job outside the rules", () => {
 	}, async () => {
 		const large = await submit({ epsilon: 2 }, { model: { kind: "multilayer_perceptron", hidden: [64] } });
 		expect(await refusalOf(large, fleet.node(STRICT))).toMatch(
-			/model has \d+ parameters, our policy allows 1000/,
+			/model has \d+ parameters, but our policy allows 1000/,
 		);
 		await fleet.node(0).call("job.abort", { job: large });
 
@@ -115,7 +115,7 @@ describe("a job outside the rules", () => {
 		await fleet.node(0).call("data.add", { name: "mine", path, description: SET });
 		const lonely = await submit({ set: "mine", epsilon: 2 });
 		const [detail] = await everywhere(lonely, "rejected");
-		expect(detail?.reason).toContain("we have no data set named mine");
+		expect(detail?.reason).toContain("we have no dataset named mine");
 	});
 
 	it("is refused for a technique that the organization does not allow", { timeout: TEST_MS }, async () => {

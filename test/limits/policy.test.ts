@@ -114,7 +114,7 @@ it.each(EDGES)(
 it("takes from the charter's fraction of survivors up to all members", () => {
 	const asking = (minimumSurvivors: number) => () =>
 		requireCharter(spec({ aggregation: { minimumSurvivors } }), charter({}, organizations(40)));
-	expect(asking(31)).toThrow(/the charter asks for 32/);
+	expect(asking(31)).toThrow(/the charter requires 32/);
 	expect(asking(32)().minimumSurvivors).toBe(32);
 	expect(asking(40)().minimumSurvivors).toBe(40);
 	expect(asking(41)).toThrow(/41 survivors of 40/);

@@ -44,7 +44,7 @@ it("tells a budget's end roughly, unless it is renewed first", () => {
 		"in over 10 years",
 	]);
 	expect(endText({ exhaustedAt: day(40), period: { ...period, endsAt: day(5) } }, NOW_MS)).toBe(
-		"renewed before",
+		"renews first",
 	);
 	const shared = { exhaustedAt: day(40), exhaustedIn: "clinic", period: { ...period, endsAt: day(5) } };
 	expect(endText(shared, NOW_MS)).toBe("in 40 days");

@@ -1,4 +1,4 @@
-/** A line chart, and the same figures as a table one click away. */
+/** A line chart that can also be shown as a table. */
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
@@ -60,7 +60,7 @@ export function Chart(props: ChartProps) {
 					</button>
 				)}
 			</div>
-			{hasValues ? <View {...props} /> : <Empty>{props.empty ?? "No figures yet."}</Empty>}
+			{hasValues ? <View {...props} /> : <Empty>{props.empty ?? "No data yet."}</Empty>}
 		</figure>
 	);
 }

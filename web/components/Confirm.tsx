@@ -1,4 +1,4 @@
-/** A button that asks before it acts. The browser's own modal dialog keeps the focus inside, and gives it back. */
+/** A button with a confirmation dialog. The native modal dialog traps the focus and restores it. */
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAction } from "../rpc/hooks.ts";

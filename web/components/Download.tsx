@@ -1,4 +1,4 @@
-/** Saving files. A plain link to the node would not do: it carries no session. */
+/** File downloads. A plain link to the node would not carry the session token. */
 import type { ComponentChildren } from "preact";
 import { send } from "../rpc/call.ts";
 import { useAction } from "../rpc/hooks.ts";

@@ -1,3 +1,4 @@
+/** A labeled form field. */
 import { type ComponentChildren, cloneElement, type VNode } from "preact";
 import { useId } from "preact/hooks";
 

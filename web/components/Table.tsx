@@ -1,4 +1,6 @@
-/** A table that sorts, filters and pages. Only one page is in the document, so long lists stay quick. */
+/**
+ * A table with sorting, filtering and pagination. Only the current page is rendered, so long lists stay fast.
+ */
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { formatCount, MISSING } from "../format.ts";

@@ -1,4 +1,4 @@
-/** Single values. */
+/** Components that display single values: statuses, meters, facts and times. */
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { formatPercent, formatRelative, formatTime, MISSING } from "../format.ts";

@@ -1,4 +1,7 @@
-/** What pages are made of. Classes for plain elements (`stack`, `row`, `columns`, `muted`) are in `styles/base.css`. */
+/**
+ * The components that pages are built from. Utility classes (`stack`, `row`, `columns`, `muted`) are in
+ * `styles/base.css`.
+ */
 export { Chart } from "./Chart.tsx";
 export { Confirm } from "./Confirm.tsx";
 export { Download, fetchFile } from "./Download.tsx";

@@ -1,4 +1,4 @@
-/** The parts of a page that hold others. */
+/** Layout components: pages, sections, tabs and code blocks. */
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 

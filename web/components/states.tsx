@@ -1,4 +1,4 @@
-/** What stands in the place of data: loading, empty, failed, forbidden. */
+/** Placeholders and notices for data that is loading, empty, failed or forbidden. */
 import type { ComponentChildren } from "preact";
 import type { RpcError } from "../rpc/error.ts";
 import { connection } from "../rpc/events.ts";

@@ -1,4 +1,4 @@
-/** Which rows a table shows, and in which order. */
+/** Filtering, sorting and pagination of table rows. */
 
 export type CellValue = string | number | null | undefined;
 type ValueOf<Row> = (row: Row) => CellValue;

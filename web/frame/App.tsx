@@ -23,7 +23,7 @@ export function App() {
 		<main class="card signed-out">
 			<Page title="Sign in">
 				<p role="alert">{whySignedOut.value}</p>
-				<p class="muted">This command gives you a new link to the dashboard:</p>
+				<p class="muted">Run this command to get a new sign-in link:</p>
 				<Code>althing dashboard</Code>
 			</Page>
 		</main>
@@ -48,9 +48,7 @@ function SignedIn({ session }: { readonly session: SessionView }) {
 			<main ref={main} tabIndex={-1}>
 				<div class="banners stack">
 					{connection.value === "lost" && (
-						<Notice tone="warning">
-							The connection to the node is lost. What you see may be out of date.
-						</Notice>
+						<Notice tone="warning">Lost the connection to the node. This page may be out of date.</Notice>
 					)}
 					<Expiry session={session} />
 				</div>
@@ -74,7 +72,7 @@ function CurrentPage(route: Route) {
 	return (
 		<Page title={entry.title}>
 			{defect === undefined ? (
-				<Empty>Your role may not see this page.</Empty>
+				<Empty>Your role cannot view this page.</Empty>
 			) : (
 				<Failure error={RpcError.from(defect)} />
 			)}

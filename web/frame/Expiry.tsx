@@ -1,4 +1,4 @@
-/** Tells the node while a person is there, warns before the session ends, and then clears the screen. */
+/** Reports user activity to the node, warns before the session expires, and then clears the screen. */
 import { useLayoutEffect, useState } from "preact/hooks";
 import { Notice } from "../components/index.ts";
 import { send } from "../rpc/call.ts";
@@ -12,12 +12,12 @@ const INPUTS = ["pointerdown", "click", "keydown", "wheel"];
 
 const LIMITS = {
 	idle: {
-		warning: "You will be signed out within a minute. Press a key or click to stay.",
-		end: "You were signed out after a time without activity.",
+		warning: "You will be signed out within a minute. Press a key or click to stay signed in.",
+		end: "You were signed out due to inactivity.",
 	},
 	lifetime: {
-		warning: "This session reaches its time limit within a minute.",
-		end: "The session has reached its time limit.",
+		warning: "This session expires within a minute.",
+		end: "Your session has expired.",
 	},
 };
 

@@ -1,4 +1,7 @@
-/** Whose node this is, the pages of the role, and who is signed in. On a phone it folds into a menu. */
+/**
+ * The sidebar: the organization, the role's pages and the signed-in user. It collapses into a menu on a
+ * phone.
+ */
 import { useState } from "preact/hooks";
 import { Status } from "../components/index.ts";
 import { formatWords } from "../format.ts";

@@ -1,4 +1,7 @@
-/** Addresses of pages. They stand in the fragment, `#/jobs/ID?tab=rounds`, so the node serves one document. */
+/**
+ * Routing. Page addresses are URL fragments such as `#/jobs/ID?tab=rounds`, so the node serves a single
+ * document.
+ */
 
 export interface Route {
 	/** Its first segment; empty for the overview. */

@@ -1,6 +1,6 @@
 /**
- * How a tab comes by its session: from a link, from before a reload, or from another tab. The secret stays in
- * `sessionStorage`, which unlike a cookie belongs to one port and goes with the tab.
+ * Obtains a tab's session from a sign-in link, from before a reload, or from another tab. The secret is kept
+ * in `sessionStorage`, which, unlike a cookie, is scoped to one port and ends with the tab.
  */
 import { effect } from "@preact/signals";
 import { send } from "../rpc/call.ts";

@@ -1,4 +1,4 @@
-/** Light or dark: as the system says, until a person chooses the other. */
+/** The color theme. It follows the system setting until the user switches it. */
 import { effect, signal } from "@preact/signals";
 
 const STORED = "althing.theme";

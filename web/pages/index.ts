@@ -1,4 +1,4 @@
-/** Every page, in the order of the navigation. */
+/** The list of pages, in navigation order. */
 
 import type { ComponentType } from "preact";
 import type { Route } from "../frame/route.ts";

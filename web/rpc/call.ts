@@ -28,7 +28,7 @@ export async function send(path: string, sending: Sending = {}): Promise<Respons
 	const error = new RpcError(
 		response?.headers.get("content-type") === "application/problem+json"
 			? ((await response.json()) as ProblemDocument)
-			: { code: "rpc.not_running", status: 0, detail: "The node does not answer.", facts: {} },
+			: { code: "rpc.not_running", status: 0, detail: "The node is not responding.", facts: {} },
 	);
 	if (error.status === 401 && secret === session.peek()?.secret) endSession(error.message);
 	throw error;

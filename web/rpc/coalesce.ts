@@ -1,3 +1,5 @@
+/** Coalesces bursts of refresh requests into a few runs. */
+
 const MIN_PAUSE_MS = 300;
 const LONGEST_PAUSE_MS = 5_000;
 /** An open page keeps the node busy with one query for a fifth of the time at most. */

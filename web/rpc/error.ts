@@ -1,3 +1,4 @@
+/** The error type that the dashboard displays. */
 import type { ProblemDocument } from "./types.ts";
 
 /** A refusal by the node, with the code, sentence and facts of its problem document. */

@@ -1,6 +1,6 @@
 /**
- * One event stream for the whole page. It is never resumed by id: after any interruption every query is asked again,
- * which is right however much was missed.
+ * The page's single event stream. It never resumes by event id: after any interruption all queries are
+ * refetched, which is correct however many events were missed.
  */
 import { signal } from "@preact/signals";
 import { GAP_EVENT } from "../../node/api/eventTypes.ts";

@@ -1,6 +1,5 @@
 /**
- * What pages read and change the node with.
- *
+ * Hooks for reading from the node and acting on it.
  * ```tsx
  * const job = useQuery("job.show", { job: id }, { on: ["job."], job: id });
  * return <Loaded query={job}>{(job) => <h2>{job.name}</h2>}</Loaded>;
@@ -46,7 +45,7 @@ export function useQuery<Name extends MethodName>(
 ): Query<ResultOf<Name>> {
 	const load = async (signal: AbortSignal) => {
 		if (may(name)) return call(name, params!, signal);
-		const detail = `Your role may not use ${name}.`;
+		const detail = `Your role is not allowed to call ${name}.`;
 		throw new RpcError({ code: "rpc.forbidden", status: 403, detail, facts: {} });
 	};
 	return useLive(params && JSON.stringify([name, params]), load, liveness);

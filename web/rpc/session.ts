@@ -1,4 +1,4 @@
-/** Who is signed in. */
+/** The current session. */
 import { signal } from "@preact/signals";
 import type { MethodName, SessionView } from "./types.ts";
 

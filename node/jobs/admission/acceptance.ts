@@ -1,6 +1,6 @@
 /**
- * Whether this organization takes part in a proposed job: the charter's privacy floor, the
- * organization's own policy, its data and its budget, in that order.
+ * Decides whether this organization accepts a proposed job. Checks the charter's privacy floor, the
+ * organization's policy, its data and its budget, in that order.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
@@ -65,12 +65,12 @@ export function requireCharter(spec: ResolvedSpecification, charter: Charter): P
 	} else {
 		if (promise.epsilon > privacyFloor.maximumEpsilon) {
 			refuse(
-				`epsilon ${promise.epsilon} is above the allowed ${privacyFloor.maximumEpsilon}`,
+				`epsilon ${promise.epsilon} exceeds the maximum of ${privacyFloor.maximumEpsilon}`,
 				"privacy.epsilon",
 			);
 		}
 		if (promise.delta > privacyFloor.maximumDelta) {
-			refuse(`delta ${promise.delta} is above the allowed ${privacyFloor.maximumDelta}`, "privacy.delta");
+			refuse(`delta ${promise.delta} exceeds the maximum of ${privacyFloor.maximumDelta}`, "privacy.delta");
 		}
 	}
 	const mechanism = promise?.mechanism ?? "none";
@@ -83,10 +83,10 @@ export function requireCharter(spec: ResolvedSpecification, charter: Charter): P
 	const minimum = spec.aggregation.minimumSurvivors;
 	const charterMinimum = charterMinimumOf(spec, charter, charter.members.length);
 	if (minimum !== undefined && minimum > charter.members.length)
-		refuse(`it asks for ${minimum} survivors of ${charter.members.length} members`);
+		refuse(`it requires ${minimum} survivors of ${charter.members.length} members`);
 	// A smaller sum tells more about each of its parts: the charter's threshold is a floor.
 	if (minimum !== undefined && minimum < charterMinimum)
-		refuse(`it would open sums of ${minimum} sites, the charter asks for ${charterMinimum}`);
+		refuse(`it would reveal sums over ${minimum} participants, but the charter requires ${charterMinimum}`);
 	requireSafeChoice(spec, charter);
 	traitsOf(spec).requireSafe?.(charter.members.length);
 	const who = participationOf(spec, charter, charter.members.length);
@@ -113,7 +113,7 @@ export function requireMessageRoom(plan: Pick<JobPlan, "messageBytes">, messageB
 	const MiB = (bytes: number) => `${Math.ceil((10 * bytes) / 2 ** 20) / 10} MiB`;
 	throw new AlthingError(
 		"job.message_too_large",
-		`a message of this job has ${MiB(plan.messageBytes)}, and this organization takes messages of ${MiB(messageBytes)} at most (network.limits.maximumPayloadMiB): raise that limit, or make the job smaller, for example with a smaller model or compressed updates`,
+		`this job sends messages of ${MiB(plan.messageBytes)}, but this organization accepts at most ${MiB(messageBytes)} (network.limits.maximumPayloadMiB). Raise that limit, or use a smaller model or compressed updates`,
 		{ messageBytes: plan.messageBytes, allowedBytes: messageBytes },
 	);
 }
@@ -237,12 +237,12 @@ function refusalByPolicy(spec: ResolvedSpecification, policy: JobPolicy): Refusa
 			`the job reveals ${exact} without differential privacy, which our policy refuses (policy.exactDisclosures)`,
 		);
 	if (policy.dataSets !== "all" && !policy.dataSets.includes(spec.data.set))
-		return refuse("policy.data", `our policy does not lend data set ${spec.data.set}`);
+		return refuse("policy.data", `our policy does not allow jobs on dataset ${spec.data.set}`);
 	const parameters = traitsOf(spec).model?.parameters() ?? 0;
 	if (parameters > policy.maximumParameters) {
 		return refuse(
 			"policy.model_size",
-			`the model has ${parameters} parameters, our policy allows ${policy.maximumParameters}`,
+			`the model has ${parameters} parameters, but our policy allows ${policy.maximumParameters}`,
 		);
 	}
 	return undefined;
@@ -265,7 +265,7 @@ export function refusalByExactResults({
 	if (!answersExactly(spec, self) || exactResults() < allowed) return undefined;
 	return refuse(
 		"policy.exact_results",
-		`data set ${spec.data.set} has taken part in ${exactResults()} jobs with exact results within a year, our policy allows ${allowed} (policy.exactResultsPerYear); a result with a privacy promise is not counted`,
+		`dataset ${spec.data.set} was used in ${exactResults()} jobs with exact results within a year, and our policy allows ${allowed} (policy.exactResultsPerYear). Differentially private results do not count`,
 	);
 }
 
@@ -284,7 +284,7 @@ export function refusalByMemory(
 	if (bytes <= allowed) return undefined;
 	return refuse(
 		"policy.memory",
-		`the job would take ${Math.ceil(bytes / 2 ** 20)} MiB of memory here, our policy allows ${policy.maximumMemoryMiB} (policy.maximumMemoryMiB)`,
+		`the job needs ${Math.ceil(bytes / 2 ** 20)} MiB of memory on this node, but our policy allows ${policy.maximumMemoryMiB} (policy.maximumMemoryMiB)`,
 	);
 }
 
@@ -297,12 +297,12 @@ function refusalByData({
 }: Pick<Judgement, "spec" | "charter" | "dataset" | "submitter" | "self">): Refusal | undefined {
 	const { data } = spec;
 	const dataset = registered(data.set);
-	if (dataset === undefined) return refuse("policy.no_data", `we have no data set named ${data.set}`);
+	if (dataset === undefined) return refuse("policy.no_data", `we have no dataset named ${data.set}`);
 	const unfit = techniqueOf(spec).unfit(spec, { ...dataset, submitted: submitter === self, peer: self });
 	if (unfit !== undefined) return refuse(unfit.code, unfit.reason);
 	const rows = dataset.trainingRows;
 	const { minimumRecords } = charter.rules.dataRequirements;
 	if (rows < minimumRecords)
-		return refuse("policy.few_records", `the charter asks for ${minimumRecords} records, we have fewer`);
+		return refuse("policy.few_records", `the charter requires ${minimumRecords} records, and we have fewer`);
 	return undefined;
 }

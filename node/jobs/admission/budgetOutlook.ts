@@ -1,4 +1,7 @@
-/** What a job would cost the privacy budget of its data set, and which limit is in its way: before its first round. */
+/**
+ * Estimates, before a job starts, what it would cost its dataset's privacy budget and which limit would block
+ * it.
+ */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Account } from "../../../src/privacy/budget/account.ts";
@@ -52,7 +55,7 @@ export function refusalByBudget(
 		const spent = ledger.analystEpsilon(limited.id, analyst);
 		return {
 			code: "budget.exceeded",
-			reason: `its submitter may spend epsilon ${limit} of ${nameOf(limited)}, and ${figure(spent)} is spent: this job does not fit in what is left`,
+			reason: `its submitter may spend epsilon ${limit} of ${nameOf(limited)}, and ${figure(spent)} is already spent. The rest is not enough for this job`,
 		};
 	}
 	const left = path.map((account) => ({ account, epsilon: ledger.remaining(account.id).epsilon }));
@@ -60,7 +63,7 @@ export function refusalByBudget(
 	const { limits } = scarcest.account;
 	return {
 		code: "budget.exceeded",
-		reason: `this job does not fit in ${nameOf(scarcest.account)}, whose limit is epsilon ${limits.epsilon} at delta ${limits.delta}: epsilon ${figure(scarcest.epsilon)} is left`,
+		reason: `this job would exceed ${nameOf(scarcest.account)}, which has epsilon ${figure(scarcest.epsilon)} left of ${limits.epsilon} at delta ${limits.delta}`,
 	};
 }
 
@@ -103,7 +106,7 @@ function accountsAbove(ledger: BudgetLedger, dataset: string): readonly Account[
 }
 
 function nameOf({ kind, id }: Account): string {
-	return `the privacy budget of ${kind === "dataset" ? `data set ${id}` : `account ${id}`}`;
+	return `the privacy budget of ${kind === "dataset" ? `dataset ${id}` : `account ${id}`}`;
 }
 
 function figure(epsilon: number): string {

@@ -1,4 +1,6 @@
-/** The parameters that a job's secure sums run under, computed from its participants, for its record. */
+/**
+ * Derives the security parameters of a job's secure aggregation from its participants, for the job's record.
+ */
 
 import {
 	type CohortParameters,

@@ -1,4 +1,7 @@
-/** What a job over a tree of cohorts means for its sums: how its participants are dealt, and what one cohort bears. */
+/**
+ * Hierarchical aggregation: how a job's participants are assigned to cohorts, and how many faults one cohort
+ * tolerates.
+ */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { cohortShapes, MAX_COHORTS } from "../../../protocols/aggregation/hierarchy/index.ts";
@@ -24,7 +27,7 @@ export function cohortTreeOf(
 	if (cohortSize === undefined || Math.ceil(participants / cohortSize) > MAX_COHORTS)
 		throw new AlthingError(
 			"job.cohort_too_small",
-			`${participants} participants make ${Math.floor(participants / least)} cohorts of aggregation.cohortSize ${least}, and a tree has 2 to ${MAX_COHORTS}; choose another size, or leave it out for one sum of all`,
+			`${participants} participants form ${Math.floor(participants / least)} cohorts with aggregation.cohortSize ${least}, but a tree needs 2 to ${MAX_COHORTS}. Choose another size, or omit the key to aggregate all participants together`,
 			{ participants, cohortSize: least },
 		);
 	return { cohortSize, toleratedDropout: 1 - charter.rules.minimumSurvivorFraction };

@@ -29,6 +29,6 @@ export function requireCurrentFit(job: AcceptedJob, dataset: RegisteredDataset, 
 	if (unfit === undefined) return;
 	throw new AlthingError(
 		unfit.code,
-		`Dataset ${spec.data.set} no longer fits this job: ${unfit.reason}. Add it as it was and resume the job, or submit a new job.`,
+		`Dataset ${spec.data.set} no longer fits this job: ${unfit.reason}. Add the original dataset again and resume the job, or submit a new job.`,
 	);
 }

@@ -250,5 +250,5 @@ export class KeyMeter {
 function haltReason(keys: number, maximumKeys: number, keysThisYear: number, keysPerYear: number): string {
 	const text = (number: number) => number.toLocaleString("en-US");
 	const length = maximumKeys > keys ? `between ${text(keys)} and ${text(maximumKeys)}` : text(keys);
-	return `another organization queries ${length} keys against this dataset, with exact answers. It has answered ${text(keysThisYear)} within a year, and policy.keysQueriedPerYear allows ${text(keysPerYear)} without approval. Run \`althing job continue\` to answer, or \`althing job abort\``;
+	return `another organization is querying ${length} keys against this dataset for exact answers. This node has answered ${text(keysThisYear)} within a year, and policy.keysQueriedPerYear allows ${text(keysPerYear)} without approval. Run \`althing job continue\` to answer, or \`althing job abort\` to refuse`;
 }

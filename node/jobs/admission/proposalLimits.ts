@@ -1,6 +1,7 @@
 /**
- * What a member's proposals may take of this node. Anybody may propose, at no cost of its own: what never starts
- * must not fill another's memory and journal, and what started without this node must not shut out what comes next.
+ * Limits the proposals that each member can have pending at this node. Proposing costs nothing, so jobs that
+ * never start must not fill memory or the journal. Jobs that started without this node must not block later
+ * ones.
  */
 
 /** A job that has not started, as far as this node knows. */

@@ -1,4 +1,7 @@
-/** What a job's selection of participants means for this node: how large its sums are, and by what rule it selects. */
+/**
+ * Participant selection at this node: the size of a job's sums, and the rule that selects each round's
+ * contributors.
+ */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { LeaderTiming } from "../../../protocols/aggregation/index.ts";
@@ -62,7 +65,7 @@ export function requireSafeChoice(spec: ResolvedSpecification, charter: Charter)
 	if (charter.members.length < MIN_ADDING)
 		throw new AlthingError(
 			"job.too_few_parties",
-			`This job adds up what ${MIN_ADDING} organizations or more send, and the federation has ${charter.members.length}: of two, each would see the other's part. Two can take technique secure_mpc or homomorphic_encryption.`,
+			`This job needs ${MIN_ADDING} or more organizations, but the federation has ${charter.members.length}. With two, each could derive the other's contribution from the sum. Use technique secure_mpc or homomorphic_encryption instead.`,
 			{ members: charter.members.length },
 		);
 	const corruption = corruptionOf(charter);
@@ -104,7 +107,7 @@ export function participationOf(
 	if (participants > MAX_COMPLETE_COHORT && needsCompleteGraph(traits)) {
 		throw new AlthingError(
 			"job.cohort_too_large",
-			`buffered rounds, Poisson selections and reported losses are offered for up to ${MAX_COMPLETE_COHORT} participants, not ${participants}; select a fixed number instead`,
+			`buffered rounds, Poisson selection and selection by loss support up to ${MAX_COMPLETE_COHORT} participants, but this job has ${participants}. Select a fixed number of participants instead`,
 			{ participants },
 		);
 	}

@@ -1,6 +1,6 @@
 /**
- * The parameters that jobs go on from, between members: whoever accepts such a job has them before it says
- * so, and gives them to others that ask about that job.
+ * Distributes the model that a job starts from. A member fetches the parameters before it accepts the job,
+ * and then serves them to other members.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
@@ -82,12 +82,15 @@ export class StartingParameters {
 				const { blob } = await this.#network.request(peer, METHOD, question, { timeoutMs: ANSWER_MS });
 				if (blob !== undefined) return await this.#models.take(start, blob);
 			} catch (error) {
-				this.#log.warn({ job: job.jobId, peer, err: error }, "no starting model from this member");
+				this.#log.warn(
+					{ job: job.jobId, peer, err: error },
+					"could not fetch the starting model from this member",
+				);
 			}
 		}
 		throw new AlthingError(
 			"job.no_starting_model",
-			`no member in reach has the model ${start.hash} that this job starts from`,
+			`no reachable member has this job's starting model ${start.hash}`,
 			{ job: job.jobId, model: start.hash },
 		);
 	}

@@ -1,4 +1,4 @@
-/** What runs tell alike of a computation that several parties carry out together, and that needs all of them. */
+/** Events shared by the runs of multi-party computations that need every party. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -34,7 +34,7 @@ export async function tellOf(
 			await onEvent({ kind: "retry" });
 			return;
 		case "waits": {
-			const reason = `nothing comes from ${output.missing.join(", ")}; it goes on by itself when it does`;
+			const reason = `no response from ${output.missing.join(", ")}; the job resumes automatically when they respond`;
 			await onEvent({ kind: "waits", reason });
 			return;
 		}

@@ -1,4 +1,4 @@
-/** Which errors end a job here, and leave the node to its other jobs. */
+/** Classifies the errors that end one job at this node without stopping the node. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";

@@ -1,6 +1,6 @@
 /**
- * A started job's protocol on the channel of its job: what its machine says goes to the others, what they say comes to
- * the machine, and what it promises is on the disk before. Measures what each round takes.
+ * Connects a protocol's state machine to the job's network channel and the journal. Write-ahead records are
+ * durable before the messages that depend on them. Also measures each round's traffic and time.
  */
 import { type ByteParts, partsOf } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";

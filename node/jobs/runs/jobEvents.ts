@@ -1,4 +1,4 @@
-/** A job's events as the event stream carries them: facts for programs, a sentence for people. */
+/** Job events for the event stream. Each has structured data and a readable message. */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { AgreementOutput } from "../../../protocols/agreement/index.ts";
 import { type Charter, memberOf } from "../../../protocols/federation/index.ts";
@@ -20,7 +20,7 @@ export function restartEvent(
 	{ peer, round }: { readonly peer: PeerId; readonly round: number },
 ): JobEventData {
 	const reason = `${organizationOf(charter, peer)} restarted`;
-	const message = `round ${round + 1} begins again: ${reason}`;
+	const message = `round ${round + 1} restarts: ${reason}`;
 	return { type: "job.retry", data: { message, round, reason, peer } };
 }
 
@@ -38,7 +38,7 @@ export function agreementEvent(
 		}
 		case "response": {
 			const { peer, accept, reason } = output.response;
-			const message = `${organizationOf(charter, peer)} ${accept ? "takes part" : `does not take part: ${reason}`}`;
+			const message = `${organizationOf(charter, peer)} ${accept ? "accepts the job" : `declines the job: ${reason}`}`;
 			return { type: "job.response", data: { message, peer, accept, reason } };
 		}
 		default:

@@ -1,4 +1,4 @@
-/** Measures what each round takes at this node: from one {@link RoundMeter.take} to the next. */
+/** Measures each round's traffic and time at this node, from one {@link RoundMeter.take} to the next. */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Packet } from "../../network/port.ts";
 

@@ -1,6 +1,7 @@
 /**
- * What a started job is on this node: its protocol's machine with all that drives it. The job's runtime starts a
- * run, hands it its messages and stops it; a run that begins again takes up what its journal records promise.
+ * The contract between a job's runtime and its run. A run is a protocol's state machine with its driver. The
+ * runtime starts it, delivers its messages and stops it. A restarted run resumes from its write-ahead
+ * records.
  */
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import type { AlthingError } from "../../../crypto/error.ts";

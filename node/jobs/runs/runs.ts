@@ -1,4 +1,4 @@
-/** Every kind of run that this version has: one line each. */
+/** The registry of run kinds. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
@@ -53,7 +53,7 @@ export class Runs {
 		if (kind !== undefined) return kind;
 		throw new AlthingError(
 			"job.no_run",
-			`technique ${spec.technique} asks for a run ${run}, which runs.ts does not list`,
+			`technique ${spec.technique} requires the run ${run}, which is not listed in runs.ts`,
 		);
 	}
 

@@ -1,7 +1,7 @@
 /**
- * A clock for protocols that stands still while this node does not attend to anything: while its
- * event loop is held up, or the machine was asleep. Silence of others is only silence if somebody was
- * listening: a busy node would otherwise suspect every coordinator as soon as it gets to its messages.
+ * A protocol clock that pauses while the event loop is blocked or the machine is asleep. A peer counts as
+ * silent only while this node is listening. Otherwise a busy node would suspect every coordinator as soon as
+ * it caught up with its messages.
  */
 
 /** How often the clock is looked at, and the most that one look counts. */

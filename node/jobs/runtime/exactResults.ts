@@ -1,4 +1,4 @@
-/** How often a data set has answered exactly: counted over all names that its records have had. */
+/** Counts a dataset's jobs with exact results, across all names that its records have had. */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { answersExactly } from "../admission/acceptance.ts";

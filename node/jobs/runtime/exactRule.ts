@@ -24,12 +24,14 @@ export async function refusalByExactRule(
 	const refusal = (why: string) =>
 		new AlthingError(
 			"policy.exact_disclosure",
-			`The job has an exact disclosure, which the charter or our policy now ${why}`,
+			`The job has an exact disclosure, which the current charter or policy ${why}`,
 			{ job: job.jobId },
 		);
 	if (isRefused)
 		return refusal("refuses (exactDisclosures). Propose a job with differential privacy instead.");
 	const [accepted] = await store.audit.latest(1, { types: ["job.accepted"], job: job.jobId });
 	if (accepted?.facts.by === "person") return undefined;
-	return refusal("leaves to a person (exactDisclosures). No person approved it here, so propose it again.");
+	return refusal(
+		"allows only with manual approval (exactDisclosures). This job was approved automatically, so submit it again.",
+	);
 }

@@ -1,4 +1,4 @@
-/** One job on this node: drives its agreement and, once started, its run over the network. */
+/** One job on this node: drives its agreement protocol and, once the job has started, its run. */
 
 import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -121,7 +121,7 @@ export class JobRuntime {
 			},
 			send: (to, message) =>
 				around.network.send(to, agreementKind(this.jobId), { body: encodeAgreementMessage(message) }),
-			execute: () => Promise.reject(new Error("an agreement has no work")),
+			execute: () => Promise.reject(new Error("the agreement protocol has no tasks")),
 			onOutput: (output) => this.#agreementOutput(output),
 			onFault: (fault) => around.onEvent(this, { kind: "fault", fault }),
 			onFatal: around.onFatal,
@@ -374,7 +374,7 @@ export class JobRuntime {
 		try {
 			for (const start of starts) planned.push(await this.#planned(start));
 		} catch (error) {
-			this.#around.log.warn({ err: error }, "the job cannot take in all that joined it");
+			this.#around.log.warn({ err: error }, "could not plan the job for all members that joined it");
 		}
 		return planned;
 	}
@@ -423,7 +423,7 @@ export class JobRuntime {
 function busy(jobId: string): AlthingError {
 	return new AlthingError(
 		"network.busy",
-		`job ${jobId} has more messages waiting here than it may; send again later`,
+		`job ${jobId} has too many queued messages on this node; retry later`,
 		{ job: jobId },
 	);
 }

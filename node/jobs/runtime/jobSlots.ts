@@ -1,10 +1,9 @@
 /**
- * Which of the started jobs train at this node at the same time: as many as there are slots, first
- * come first served; the others are queued and start by themselves.
+ * Schedules started jobs onto a fixed number of slots, first come, first served. Queued jobs start
+ * automatically.
  *
- * Members may have different numbers of slots, and queue the same jobs in different orders. So that
- * two of them cannot wait for each other's job, a job that has made no progress for a while does not
- * count as long as others wait: it goes on, but its slot is lent to the next.
+ * Members can have different numbers of slots and can queue the same jobs in different orders. To avoid a
+ * deadlock, a job that has made no progress for a while keeps running but lends its slot to the next job.
  */
 export class JobSlots {
 	readonly #slots: number;

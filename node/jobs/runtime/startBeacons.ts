@@ -1,6 +1,7 @@
 /**
- * The beacon of a job's start: from the federation's key where the start names one, else a hash of its participants'
- * nonces. What the key gave is kept, since the federation may have another one when the job is taken up again.
+ * Provides the random beacon of a job's start: from the federation's key if the start names one, and
+ * otherwise from a hash of the participants' nonces. A drawn beacon is stored, because the federation may
+ * have another key when the job resumes.
  */
 import { z } from "zod";
 import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
@@ -32,7 +33,10 @@ export class StartBeacons {
 		const known = await this.#stored.get(jobId);
 		if (known !== undefined) return fromHex(known.beacon);
 		if (this.#beacons === undefined)
-			throw new AlthingError("keys.none", "there is no federation whose key could give the job's beacon");
+			throw new AlthingError(
+				"keys.none",
+				"the job's beacon requires a federation key, and this node has none",
+			);
 		const beacon = await this.#beacons.draw({ jobId }, beaconKey, this.#stopping.signal);
 		await this.#stored.put(jobId, { beacon: toHex(beacon) });
 		return beacon;

@@ -1,6 +1,6 @@
 /**
- * What the audit log says of jobs, whatever their technique. Reasons and descriptions stay out of it: they are free
- * text, and codes say as much.
+ * Writes the audit entries of jobs, for any technique. Entries carry codes, and never free text such as
+ * reasons or descriptions.
  */
 
 import { toHex } from "../../../crypto/encoding/cbor.ts";

@@ -1,4 +1,4 @@
-/** How far each job is at this node, over restarts. */
+/** Stores each job's state at this node across restarts. */
 import { z } from "zod";
 import type { JobState } from "../../api/jobs/jobs.ts";
 import type { Collection, Store } from "../../store/index.ts";

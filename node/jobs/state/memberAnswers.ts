@@ -1,6 +1,6 @@
 /**
- * What members answered to proposed jobs, for whoever looks at a job later. After a restart the agreement
- * knows this node's own answer and those of who takes part; the index keeps the others'.
+ * Stores the members' responses to proposed jobs. After a restart, the agreement protocol knows only this
+ * node's response and the participants', so the index keeps the rest.
  */
 import { z } from "zod";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";

@@ -1,6 +1,6 @@
 /**
- * The records an auditor reads: jobs, participants, aggregation sessions, mechanism
- * executions and budgets. They describe; the journal decides.
+ * Maintains the records that auditors read: jobs, participants, aggregation sessions, mechanism executions
+ * and budgets. They are descriptive; the journal is authoritative.
  */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";

@@ -1,6 +1,6 @@
 /**
- * What `job show` tells of a job's rounds. The store's index alone has it, since the journal proves what matters
- * of a round; where the index has lost it, it is told from the journal, as far as that goes.
+ * The round history that `job show` displays. It is stored only in the index, and is rebuilt from the
+ * journal, as far as possible, if the index loses it.
  */
 import { z } from "zod";
 import type { RoundView } from "../../api/jobs/jobs.ts";

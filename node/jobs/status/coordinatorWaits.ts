@@ -1,6 +1,6 @@
 /**
- * Whose answers a round lacks only its coordinator sees. When somebody looks at a slow round, the coordinator is
- * asked; it tells the job's participants alone. Its word is shown to people, and nothing else goes by it.
+ * Asks the coordinator of a slow round whom it is waiting for, which only the coordinator knows. It answers
+ * only the job's participants. The answer is for display and affects no decision.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
@@ -73,7 +73,7 @@ export class CoordinatorWaits {
 			const { body } = await network.request(coordinator, METHOD, question, { timeoutMs: TIMEOUT_MS });
 			return answerSchema.parse(decodeCanonical(body, MAX_BODY_BYTES));
 		} catch (error) {
-			log.debug({ peer: coordinator, err: error }, "the coordinator did not say whom it waits for");
+			log.debug({ peer: coordinator, err: error }, "the coordinator did not report whom it is waiting for");
 			return null;
 		}
 	}

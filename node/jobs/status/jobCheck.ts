@@ -1,4 +1,4 @@
-/** What would come of submitting a job file here. Nothing is signed, sent, charged or stored, and no record is read. */
+/** Dry run of a job submission. Nothing is signed, sent, charged or stored, and no record is read. */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";

@@ -1,4 +1,4 @@
-/** Who is in a job's present round, whom it waits for and why: from its machines and this node's links. */
+/** A job's live status: who is in the current round, and whom the job is waiting for and why. */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Step, Wait } from "../../../protocols/wait.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
@@ -27,19 +27,19 @@ const MAX_NAMES = 5;
 /** Ends the sentence "Waiting for somebody to". */
 const OWED: Readonly<Record<Step, string>> = {
 	keys: "send keys for the round",
-	shares: "deal and check the shares of the masks",
+	shares: "distribute and verify the mask shares",
 	input: "compute and send a contribution",
-	screening: "answer the screening of contributions",
-	vote: "bring the round to a decision",
-	opening: "open the decided sum",
-	cohorts: "add up the sums of all cohorts",
+	screening: "complete input validation",
+	vote: "vote on the round",
+	opening: "unmask the decided sum",
+	cohorts: "aggregate the cohorts' sums",
 	beacon: "draw the round's beacon from the federation's key",
-	result: "work out the round's result",
+	result: "compute the round's result",
 	catch_up: "catch up with the others",
-	consent: "agree that the job goes on after a lost sum",
+	consent: "consent to continuing after a lost sum",
 	training: "train on its own records",
 	exchange: "send a model",
-	computation: "take the next step of the computation",
+	computation: "perform the next step of the computation",
 };
 
 /** For a job that has not ended here; undefined where it goes on without this organization for good. */
@@ -73,8 +73,8 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 	const members = job.charter.members.map(({ peer }) => peer);
 	if (job.participants !== undefined) {
 		return answers.has(self)
-			? { step: "start", awaited: [], message: "The participants are taking this organization in." }
-			: waiting("approval", [self], "decide whether it joins; the others have started", job, known);
+			? { step: "start", awaited: [], message: "This organization is joining the job." }
+			: waiting("approval", [self], "decide whether to join the running job", job, known);
 	}
 	const accepted = members.filter((peer) => answers.get(peer)?.accept);
 	const needed = job.agreement.acceptancesNeeded;
@@ -90,8 +90,12 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 	}
 	const away = accepted.filter((peer) => !connected.has(peer));
 	return accepted.length - away.length < needed
-		? waiting("quorum", away, `come back: the start needs ${needed} who approved`, job, known)
-		: { step: "start", awaited: [], message: "Enough have approved, and are agreeing on who takes part." };
+		? waiting("quorum", away, `reconnect: the job needs ${needed} approving members to start`, job, known)
+		: {
+				step: "start",
+				awaited: [],
+				message: "Enough members have approved. They are agreeing on the participants.",
+			};
 }
 
 function afterStart(job: JobRuntime, known: Known): Finding {
@@ -101,15 +105,15 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 		return waiting("queue", [self], `finish another job: this is number ${place} in its queue`, job, known);
 	const away = job.participants?.filter((peer) => !connected.has(peer)) ?? [];
 	if (job.run === undefined)
-		return waiting("preparation", [self], "plan the job and get the beacon of its start", job, known);
+		return waiting("preparation", [self], "plan the job and draw its starting beacon", job, known);
 	const outOfReach = job.outOfReach();
-	if (outOfReach !== undefined) return waiting("quorum", away, `come back: ${outOfReach}`, job, known);
+	if (outOfReach !== undefined) return waiting("quorum", away, `reconnect: ${outOfReach}`, job, known);
 	if (wait === undefined)
-		return { step: "computation", awaited: [], message: "The computation is under way." };
+		return { step: "computation", awaited: [], message: "The computation is in progress." };
 	const { step, coordinator = self, awaited } = wait;
 	if (awaited.length > 0) return waiting(step, awaited, OWED[step], job, known);
 	if (coordinator === self) return waiting(step, [self], OWED[step], job, known);
-	return waiting(step, [coordinator], "go on as coordinator", job, known);
+	return waiting(step, [coordinator], "continue as coordinator", job, known);
 }
 
 function waiting(

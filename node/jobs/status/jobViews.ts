@@ -1,4 +1,4 @@
-/** What the admin RPC shows of a job and its rounds. */
+/** Converts a job and its rounds to the admin RPC's views. */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
@@ -105,12 +105,12 @@ export function noticesOf(
 ): string[] {
 	if (traitsOf(spec).evaluates?.sites.length) {
 		return [
-			"this job compares organizations: every participant learns each one's accuracy and number of held-out records, with noise",
+			"this job compares organizations: every participant learns each organization's accuracy and test set size, with noise",
 		];
 	}
 	if (own?.safeHarbor !== true || traitsOf(spec).comparesKeys !== true) return [];
 	return [
-		`data set ${spec.data.set} is declared as de-identified by HIPAA's safe harbor, which forbids codes derived from identifiers (45 CFR 164.514(b)(2)(i)(R) and (c)), and this job compares such codes, though blinded: it needs keys that were assigned at random, an expert's determination, or another legal ground`,
+		`dataset ${spec.data.set} is declared de-identified under HIPAA's Safe Harbor method, which forbids codes derived from identifiers (45 CFR 164.514(b)(2)(i)(R) and (c)). This job compares such codes in blinded form, so it needs randomly assigned keys, an expert determination or another legal basis`,
 	];
 }
 

@@ -1,4 +1,4 @@
-/** What each job takes of this node's worker threads: for the status, the metrics and whoever looks for the heavy one. */
+/** Tracks each job's use of the worker threads, for the node's status and metrics. */
 import type { TaskTimes } from "../../workers/workerPool.ts";
 
 export interface JobUse {

@@ -1,4 +1,4 @@
-/** What worker threads do to compare the keys of a job's records with those of other organizations, by name. */
+/** The PSI tasks that run on worker threads, by name. */
 import { runKeyWork } from "../../../protocols/psi/many/index.ts";
 import { commonOrder, commonPlaces, keyRecords, orderByKey } from "../../../src/techniques/psi/keyRecords.ts";
 

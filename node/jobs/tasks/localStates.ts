@@ -1,11 +1,11 @@
 /**
- * What this organization keeps of its jobs for itself (see src/techniques/training/local/localState.ts), sealed in the
- * store: for each job the state that counts, and those that contributions on their way propose.
+ * Stores this organization's private per-job state (see src/techniques/training/local/localState.ts),
+ * encrypted: the committed state, and the states proposed by contributions in flight.
  *
- * A proposal is durable before its contribution leaves. It counts once a certificate says that the very
- * attempt it went with was opened, with this organization among the survivors; any other certificate of the
- * round, or of a later one, drops it. But for a proposal that stands: it counts whatever becomes of the round,
- * because what the contribution showed of it may have been seen.
+ * A proposal is durable before its contribution leaves. It is committed when a certificate shows that its
+ * attempt was unmasked with this organization among the survivors. Any other certificate for that round or a
+ * later one discards it. A standing proposal is the exception: it is committed whatever the round's outcome,
+ * because others may have seen what the contribution revealed of it.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
@@ -73,7 +73,7 @@ export class LocalStates {
 		if (bytes !== undefined) return bytes;
 		throw new AlthingError(
 			"store.corrupt_record",
-			`What this organization keeps of job ${jobId} for itself is damaged or gone on its disk, and nobody else has it: the job cannot go on here.`,
+			`This organization's local state for job ${jobId} is damaged or missing on disk, and no other node has it. The job cannot continue on this node.`,
 			{ collection: "blobs", record: hash },
 		);
 	}

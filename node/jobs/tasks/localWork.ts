@@ -181,7 +181,7 @@ export class LocalWork {
 		if (traitsOf(spec).alignment === undefined) return { kind: "whole", dataset };
 		const order = await siteStates.order(jobId);
 		if (order === undefined)
-			throw new AlthingError("workers.protocol", "the job's records are not in the common order yet");
+			throw new AlthingError("workers.protocol", "the job's records are not aligned yet");
 		return { kind: "whole", dataset: gather(dataset, order.rows, SharedArrayBuffer), digest: order.digest };
 	}
 
@@ -205,7 +205,7 @@ export class LocalWork {
 		await datasets.requireUnchanged(set);
 		const { keys } = await datasets.records(set, description, { withKeys: true });
 		if (keys !== undefined) return keys;
-		throw new AlthingError("job.no_key", `data set ${set} is not registered with a key column any more`);
+		throw new AlthingError("job.no_key", `dataset ${set} is no longer registered with a key column`);
 	}
 
 	/**
@@ -314,7 +314,7 @@ export class LocalWork {
 			// A pass over the keys may still be writing there, and find its folder gone.
 			await rm(this.directoryOf(jobId), { recursive: true, force: true, maxRetries: 5 });
 		} catch (error) {
-			this.#options.log.error({ job: jobId, err: error }, "files of a job that is over could not be deleted");
+			this.#options.log.error({ job: jobId, err: error }, "could not delete the files of an ended job");
 		}
 	}
 
@@ -331,7 +331,7 @@ export class LocalWork {
 		if (dataset !== undefined) return dataset;
 		throw new AlthingError(
 			"job.no_data",
-			`data set ${spec.data.set} is not registered here any more; add it again and resume the job`,
+			`dataset ${spec.data.set} is no longer registered on this node. Add it again and resume the job`,
 		);
 	}
 

@@ -1,4 +1,4 @@
-/** What a worker thread does for questions to this organization's own records. */
+/** Worker tasks for differentially private queries on this organization's own records. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";

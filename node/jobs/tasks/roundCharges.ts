@@ -1,3 +1,7 @@
+/**
+ * Charges the privacy budget for each round's contribution before it leaves the node, and finalizes or
+ * refunds the charge once the round is decided.
+ */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -71,7 +75,7 @@ export class RoundCharges {
 		if (contribution === undefined) {
 			throw new AlthingError(
 				"budget.no_contribution",
-				`there is no contribution of round ${round + 1} to charge for`,
+				`round ${round + 1} has no contribution to charge for`,
 			);
 		}
 		const { chargeId, samplerDistance, level = 0, participations = [], own } = contribution;

@@ -1,4 +1,4 @@
-/** Tasks that the node hands to its worker threads, and what comes back: plain data only. */
+/** The tasks that the node sends to its worker threads, and their results. Both are plain data. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PieceResult, VectorPiece } from "../../../protocols/aggregation/index.ts";
 import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/catalog/protocolChoice.ts";
@@ -65,9 +65,6 @@ export function answerOf<Kind extends WorkerResult["kind"]>(
 	kind: Kind,
 ): Extract<WorkerResult, { kind: Kind }> {
 	if (result.kind !== kind)
-		throw new AlthingError(
-			"workers.protocol",
-			`a worker answered ${result.kind} where ${kind} was asked for`,
-		);
+		throw new AlthingError("workers.protocol", `a worker returned ${result.kind} instead of ${kind}`);
 	return result as Extract<WorkerResult, { kind: Kind }>;
 }

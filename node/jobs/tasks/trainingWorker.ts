@@ -1,6 +1,6 @@
 /**
- * The worker thread that trains, masks and applies: everything of a job that takes more than a few ms. It starts with
- * what training a network takes; all else loads with its first task.
+ * The worker thread for training, masking and any other job work that takes more than a few milliseconds. It
+ * loads neural network training at startup, and everything else on first use.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
@@ -38,7 +38,7 @@ async function atSite({
 	workerTasks.set(technique, tasks);
 	const perform = (await tasks)[name];
 	if (perform === undefined)
-		throw new AlthingError("workers.protocol", `a ${technique.name} job has no ${name}`);
+		throw new AlthingError("workers.protocol", `technique ${technique.name} has no task ${name}`);
 	const { result, transfer = [] } = await perform(job, task);
 	return { result: { kind: "site", result }, transfer };
 }

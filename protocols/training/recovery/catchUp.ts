@@ -1,6 +1,6 @@
 /**
- * Finds out that others are further, or started from another result, and gets what is missing here: the last certified
- * result, or one that enough others name for an honest one to be among them, and the state after it.
+ * Detects that other participants are ahead or started from a different result, and fetches the missing
+ * result with its state. The result must be certified, or named by f + 1 participants.
  */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** This site's part in one round: its vector, and the budget charged before it leaves. */
+/** This node's contribution to one round: its vector, and the budget charge that precedes sending it. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Checkpoint } from "../checkpoint.ts";
 import type { Collector, TrainingTaskResult } from "../contract.ts";

@@ -73,7 +73,8 @@ export class RoundLifecycle {
 		this.#relay(out, number, round.sum.startFrom(previous, nowMs), nowMs);
 		if (number < this.#options.rounds) {
 			if (excluded.includes(this.#options.self.peer)) {
-				const reason = "this organization was proven to have broken the rules of an earlier round";
+				const reason =
+					"this organization is excluded because it provably violated the protocol in an earlier round";
 				out.output({ kind: "withdrawn", round: number, code: "training.excluded", reason });
 			}
 			this.input.begin(out, round, nowMs);

@@ -1,6 +1,6 @@
 /**
- * Buffered rounds: this site trains at its own pace, from the newest version of the model when it begins, and
- * offers what comes out to the rounds that follow, until one takes it or it is too stale.
+ * Buffered rounds: this node trains at its own pace from the newest model version. It offers the update to
+ * each following round until one accepts it or it becomes too stale.
  */
 import type { Checkpoint } from "../checkpoint.ts";
 import type { Collector } from "../contract.ts";

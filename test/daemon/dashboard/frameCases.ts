@@ -40,7 +40,7 @@ function pageCases(stage: Stage): void {
 		await button(page, "Light theme").click();
 		expect(await page.getByRole("link", { name: "Requests", exact: true }).count()).toBe(0);
 		await visit(page, "#/requests");
-		expect(await page.getByRole("main").textContent()).toContain("Your role may not see this page.");
+		expect(await page.getByRole("main").textContent()).toContain("Your role cannot view this page.");
 	});
 
 	it("is worked by keyboard, and keeps hostile text as text", async () => {
@@ -147,7 +147,7 @@ function interruptionCases(stage: Stage): void {
 		const before = await stage.fleet.node(0).call("job.list", {});
 		await page.route("**/job.list", (route) => route.fulfill({ json: before }));
 		await page.clock.fastForward("05:00");
-		const lost = page.getByText("The connection to the node is lost.");
+		const lost = page.getByText("Lost the connection to the node.");
 		await lost.waitFor();
 
 		const job = await proposeJob(stage.fleet, { name: "while-asleep", rounds: 1, epsilon: 1 });
@@ -165,6 +165,6 @@ function interruptionCases(stage: Stage): void {
 		await page.clock.fastForward("05");
 		await page.getByText("You will be signed out within a minute.").waitFor();
 		await page.clock.fastForward("01:00");
-		await page.getByText("You were signed out after a time without activity.").waitFor();
+		await page.getByText("You were signed out due to inactivity.").waitFor();
 	});
 }

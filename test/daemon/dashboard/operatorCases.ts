@@ -16,7 +16,7 @@ export function operatorCases(stage: Stage): void {
 		expect(await row(page, "Checks", "disk").textContent()).toContain("GiB free");
 		expect(await violations(page)).toEqual([]);
 		await visit(page, "#/peers");
-		await row(page, "Links", new RegExp(`${ORGANIZATIONS[1]}.*Connected`)).waitFor();
+		await row(page, "Connections", new RegExp(`${ORGANIZATIONS[1]}.*Connected`)).waitFor();
 		expect(await violations(page)).toEqual([]);
 	});
 
@@ -66,14 +66,14 @@ export function operatorCases(stage: Stage): void {
 		await visit(page, `#/audit/left?job=${stage.completedJob}`);
 		await row(page, "Entries", /Result of round 3: .*digits-baseline/).waitFor();
 		expect(await violations(page)).toEqual([]);
-		await page.getByLabel("Data set").fill("unknown");
+		await page.getByLabel("Dataset").fill("unknown");
 		await page.keyboard.press("Enter");
-		await page.getByText("The log has no such entry.").waitFor();
+		await page.getByText("No entries match.").waitFor();
 	});
 
 	it("shows a data scientist the peers, and nothing of the log", async () => {
 		const page = await stage.open("data_scientist", "#/peers");
-		await row(page, "Links", ORGANIZATIONS[2]).waitFor();
+		await row(page, "Connections", ORGANIZATIONS[2]).waitFor();
 		await visit(page, "#/audit/0");
 		expect(await page.locator("main").textContent()).toMatch(/role/i);
 		expect(await page.getByText("log.began").count()).toBe(0);

@@ -32,7 +32,7 @@ export function scientistCases(stage: Stage): void {
 function formCases(stage: Stage): void {
 	it("is told of mistakes at their fields, runs the file that the form makes, and compares it", async () => {
 		const page = await stage.open("data_scientist", "#/new-job");
-		await field(page, "Data set").selectOption("digits-8x8");
+		await field(page, "Dataset").selectOption("digits-8x8");
 		await field(page, "Name").fill("from-the-form");
 		for (const [label, wrong, right] of [
 			["Rounds", "many", "2"],
@@ -57,7 +57,7 @@ function formCases(stage: Stage): void {
 
 	it("asks a question, and reads the answer with its noise", async () => {
 		const page = await stage.open("data_scientist", "#/new-job");
-		await field(page, "Data set").selectOption("digits-8x8");
+		await field(page, "Dataset").selectOption("digits-8x8");
 		await field(page, "Technique").selectOption("query");
 		await field(page, "Statistic").selectOption("histogram");
 		await confirm(page, "Submit", "Completed");
@@ -68,7 +68,7 @@ function formCases(stage: Stage): void {
 
 	it("sees the warning of an answer", async () => {
 		const page = await stage.open("data_scientist", "#/new-job");
-		await field(page, "Data set").selectOption("digits-8x8");
+		await field(page, "Dataset").selectOption("digits-8x8");
 		await field(page, "Technique").selectOption("query");
 		await field(page, "Statistic").selectOption("mean");
 		await field(page, "Bounds").fill("0, 5");
@@ -109,8 +109,8 @@ function jobCases(stage: Stage): void {
 		await rowsOf(page, "Rounds").nth(1).waitFor();
 		await fleet.node(2).kill();
 		try {
-			await page.getByText(`Waiting for ${ORGANIZATIONS[2]} (not connected) to come back`).waitFor();
-			expect(await rowsOf(page, "Members now").filter({ hasText: "Away" }).textContent()).toContain(
+			await page.getByText(`Waiting for ${ORGANIZATIONS[2]} (not connected) to reconnect`).waitFor();
+			expect(await rowsOf(page, "Member status").filter({ hasText: "Unreachable" }).textContent()).toContain(
 				ORGANIZATIONS[2],
 			);
 			expect(await violations(page)).toEqual([]);

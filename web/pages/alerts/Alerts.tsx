@@ -1,4 +1,4 @@
-/** The node's own alerts, each with what to do. */
+/** The Alerts page: the node's alerts and their remedies. */
 import {
 	type Column,
 	Confirm,
@@ -51,7 +51,7 @@ const RESOLVED: Column<Alert>[] = [
 export function Alerts() {
 	const list = useQuery("alert.list", { resolved: true }, { on: ["alert."], everyMs: 30_000 });
 	return (
-		<Page title="Alerts" description="What needs attention on this node.">
+		<Page title="Alerts" description="Problems on this node that need attention.">
 			<Loaded query={list}>
 				{({ alerts, routes }) => (
 					<>
@@ -65,7 +65,7 @@ export function Alerts() {
 							/>
 						</Section>
 						<Routes routes={routes} />
-						<Section title="Resolved lately">
+						<Section title="Recently resolved">
 							<Table
 								label="Resolved alerts"
 								rows={alerts.filter(({ state }) => state === "resolved")}
@@ -106,17 +106,17 @@ function Firing(alert: Alert) {
 				<div class="muted">
 					<Sentence text={remedy} />{" "}
 					{entry !== undefined && <a href={href(["audit", `${entry}`])}>Entry {entry}</a>}
-					{rule.startsWith("decision.") && <a href={href(["requests"])}>Open the requests</a>}
+					{rule.startsWith("decision.") && <a href={href(["requests"])}>View requests</a>}
 				</div>
 			</div>
 			{resolvable && may("alert.resolve") && (
 				<Confirm
 					label="Resolve"
-					title="Has this been dealt with?"
+					title="Mark this alert as resolved?"
 					onConfirm={() => call("alert.resolve", { id })}
 				>
 					<Summary {...alert} />
-					<p>The audit log will say who resolved it.</p>
+					<p>The audit log records who resolved it.</p>
 				</Confirm>
 			)}
 		</div>

@@ -1,4 +1,4 @@
-/** Where alerts are sent, and whether they arrive. */
+/** Notification routes and their delivery status. */
 import { useState } from "preact/hooks";
 import { Failure, Notice, Section, Sentence, Status, Table, Time } from "../../components/index.ts";
 import { call } from "../../rpc/call.ts";
@@ -24,7 +24,7 @@ export function Routes({ routes }: { readonly routes: readonly AlertRoute[] }) {
 				</button>
 			)}
 			<button type="button" aria-disabled={test.isBusy} onClick={() => test.run()}>
-				Send a test to all
+				Test all routes
 			</button>
 		</>
 	);
@@ -40,7 +40,9 @@ export function Routes({ routes }: { readonly routes: readonly AlertRoute[] }) {
 				label="Routes"
 				rows={routes}
 				rowKey={({ name }) => name}
-				empty={<Sentence text="Alerts are sent nowhere. Add a route under `alerts.routes` in node.yaml." />}
+				empty={
+					<Sentence text="No notification routes are configured. Add one under `alerts.routes` in node.yaml." />
+				}
 				columns={[
 					{ title: "Route", value: ({ name }) => name },
 					{

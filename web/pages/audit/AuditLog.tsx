@@ -1,4 +1,4 @@
-/** The audit log: its entries, those of them that tell what left this node, and its checkpoints. */
+/** The Audit log page: all entries, outbound data and checkpoints. */
 import {
 	Download,
 	Failure,
@@ -25,7 +25,7 @@ import {
 import { Entries } from "./Entries.tsx";
 import { EntryPage } from "./EntryPage.tsx";
 
-const VIEWS = { entries: "Entries", left: "What left this node", checkpoints: "Checkpoints" };
+const VIEWS = { entries: "Entries", left: "Outbound data", checkpoints: "Checkpoints" };
 
 export function AuditLog(route: Route) {
 	const [first = ""] = route.path;
@@ -53,7 +53,7 @@ function Views({ route, view }: { readonly route: Route; readonly view: string }
 	return (
 		<Page
 			title="Audit log"
-			description="What this node did, in a log that it cannot change unnoticed once others have witnessed it."
+			description="A tamper-evident record of this node's actions. Changes to entries that other members have witnessed are detectable."
 			actions={
 				<button type="button" aria-disabled={verify.isBusy} onClick={() => verify.run()}>
 					{verify.isBusy ? "Verifying…" : "Verify now"}
@@ -73,7 +73,7 @@ function Views({ route, view }: { readonly route: Route; readonly view: string }
 			{view === "left" && (
 				<Section
 					title={VIEWS.left}
-					description="Messages of jobs appear within 30 seconds. Not listed: messages about the charter and the key, starting models, Prometheus scrapes, and other answers of the admin RPC."
+					description="Job messages appear within 30 seconds. This list omits charter and key messages, starting models, Prometheus scrapes and other admin RPC responses."
 				>
 					<Entries route={route} witnessing={witnessing.data} departures />
 				</Section>
@@ -106,7 +106,9 @@ function Standing(props: {
 			)}
 			{found?.holds === false && (
 				<Notice tone="bad">
-					<Sentence text={`The last verification found ${found.flaw}. \`althing audit verify\` says more.`} />
+					<Sentence
+						text={`The last verification found ${found.flaw}. Run \`althing audit verify\` for details.`}
+					/>
 				</Notice>
 			)}
 			<div class="stats">

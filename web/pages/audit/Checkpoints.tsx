@@ -1,4 +1,4 @@
-/** The checkpoints of this log, and how far this node has witnessed the logs of others. */
+/** The checkpoints of this node's log, and the other members' logs that it witnesses. */
 import type { Entry } from "../../../src/audit/entry.ts";
 import { Download, Loaded, Section, Status, Table } from "../../components/index.ts";
 import { formatCount, formatTime } from "../../format.ts";
@@ -41,7 +41,7 @@ export function Checkpoints({ verification }: { readonly verification: Verificat
 	return (
 		<Section
 			title="Latest checkpoints"
-			description="Verified means that this node hashed its entries again and found the same root."
+			description="A checkpoint is verified when this node has rehashed its entries and obtained the same root."
 			actions={
 				<>
 					<Download file={checkpoint}>Checkpoint</Download>
@@ -55,7 +55,7 @@ export function Checkpoints({ verification }: { readonly verification: Verificat
 						label="Checkpoints"
 						rows={(entries as Entry<"log.checkpoint">[]).toReversed()}
 						rowKey={({ index }) => index}
-						empty="No checkpoint has been entered yet."
+						empty="No checkpoints yet."
 						columns={[
 							{
 								title: "Time",
@@ -70,7 +70,7 @@ export function Checkpoints({ verification }: { readonly verification: Verificat
 							{
 								title: "Cosigned by",
 								secondary: true,
-								cell: ({ facts }) => facts.witnesses.map(nameOf).sort().join(", ") || "Nobody",
+								cell: ({ facts }) => facts.witnesses.map(nameOf).sort().join(", ") || "None",
 							},
 							{ title: "Verification", cell: verdict },
 						]}
@@ -85,13 +85,13 @@ export function WitnessedLogs({ logs }: Witnessing) {
 	return (
 		<Section
 			title="Other members' logs"
-			description="This node cosigns a checkpoint only if it extends the last one. It sees no entries."
+			description="This node cosigns a checkpoint only if it extends the previous one. It cannot see the entries."
 		>
 			<Table
 				label="Witnessed logs"
 				rows={logs.filter(({ self }) => !self)}
 				rowKey={({ peer }) => peer}
-				empty="There is no other member."
+				empty="There are no other members."
 				columns={[
 					{
 						title: "Organization",
@@ -101,7 +101,7 @@ export function WitnessedLogs({ logs }: Witnessing) {
 					{
 						title: "State",
 						cell: ({ alarm, cosignedSize }) => {
-							if (alarm) return <Status tone="bad">Contradicts itself</Status>;
+							if (alarm) return <Status tone="bad">Inconsistent</Status>;
 							return cosignedSize > 0 ? (
 								<Status tone="good">Consistent</Status>
 							) : (

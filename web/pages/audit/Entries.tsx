@@ -1,4 +1,6 @@
-/** The log's entries, newest first. The node filters and pages, so the log may have any length. */
+/**
+ * The audit log's entries, newest first. The node filters and paginates them, so the log can be any length.
+ */
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Entry } from "../../../src/audit/entry.ts";
 import { type Column, Field, Loaded, Table } from "../../components/index.ts";
@@ -40,7 +42,7 @@ export function Entries(props: EntriesProps) {
 						rowKey={({ index }) => index}
 						pageSize={PAGE_ENTRIES}
 						filterable={false}
-						empty="The log has no such entry."
+						empty="No entries match."
 					/>
 				)}
 			</Loaded>
@@ -91,7 +93,7 @@ function Filters({ route, kinds }: { readonly route: Route; readonly kinds: Kind
 					))}
 				</select>
 			</Field>
-			<Typed label="Data set" value={given("dataset")} onChange={change("dataset")} />
+			<Typed label="Dataset" value={given("dataset")} onChange={change("dataset")} />
 			<Typed label="Token" value={given("actor")} onChange={change("actor")} />
 			<Typed label="Up to" type="date" value={given("until")} onChange={change("until")} />
 		</div>
@@ -124,7 +126,7 @@ function useColumns({ witnessing, departures }: EntriesProps): Column<Entry>[] {
 	const nameOf = useOrganizations();
 	const linkTo = useJobLinks();
 	const what: Column<Entry> = {
-		title: "What",
+		title: "Summary",
 		cell: (entry) => (
 			<div class="sentences">
 				{summaryOf(entry, nameOf)}
@@ -144,7 +146,7 @@ function useColumns({ witnessing, departures }: EntriesProps): Column<Entry>[] {
 				{ title: "Type", secondary: true, cell: ({ type }) => type },
 				what,
 				{
-					title: "By",
+					title: "Actor",
 					secondary: true,
 					cell: ({ actor }) => actor && <div class="audit-name">{named(actor, nameOf)}</div>,
 				},
@@ -154,7 +156,7 @@ function useColumns({ witnessing, departures }: EntriesProps): Column<Entry>[] {
 		{ title: "Time", secondary: true, cell: ({ time }) => <time class="muted">{formatTime(time)}</time> },
 		...told,
 		{
-			title: "Job or data",
+			title: "Job or dataset",
 			secondary: true,
 			cell: ({ job, dataset }) =>
 				(job ?? dataset) && <div class="audit-name">{job ? linkTo(job) : dataset}</div>,

@@ -1,4 +1,4 @@
-/** One entry with all its facts, and its proof. */
+/** One audit entry with its fields and its inclusion proof. */
 import { Code, Download, Facts, Loaded, Page, Section, Sentence } from "../../components/index.ts";
 import { formatTime, MISSING } from "../../format.ts";
 import { href } from "../../frame/route.ts";
@@ -22,13 +22,13 @@ export function EntryPage({ index }: { readonly index: number }) {
 			<Loaded query={shown}>
 				{({ entry, leafHash }) => (
 					<>
-						<Section title={entry.type} description="As it was entered. The log counts rounds from 0.">
+						<Section title={entry.type} description="The entry as recorded. The log counts rounds from 0.">
 							<Facts
 								facts={{
 									Time: formatTime(entry.time),
-									By: entry.actor ? named(entry.actor, nameOf) : "The node itself",
+									Actor: entry.actor ? named(entry.actor, nameOf) : "This node",
 									Job: entry.job && linkTo(entry.job),
-									"Data set": entry.dataset,
+									Dataset: entry.dataset,
 									...Object.fromEntries(
 										factRows(entry.facts, nameOf).map(([name, text]) => [name, text || MISSING]),
 									),
@@ -42,7 +42,7 @@ export function EntryPage({ index }: { readonly index: number }) {
 						<Section
 							title="Proof"
 							description={
-								<Sentence text="It shows this entry and no other. `althing audit verify` checks it without a node." />
+								<Sentence text="The inclusion proof reveals only this entry. Check it offline with `althing audit verify`." />
 							}
 							actions={<Download file={proof}>Proof</Download>}
 						>

@@ -1,4 +1,4 @@
-/** Entries of the audit log in words. */
+/** One-line summaries of audit entries. */
 import type { Entry, EntryType, FactsOf } from "../../../src/audit/entry.ts";
 import { counted, EXACT_TEXT, formatBytes, formatNumber, formatWords } from "../../format.ts";
 
@@ -31,7 +31,7 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 	"messages.received": ({ messages, peer }, nameOf) => `${counted(messages, "message")} from ${nameOf(peer)}`,
 	"model.exported": ({ file }) => `Model file ${file}`,
 	"egress.sent": ({ content, integration }) => `${formatWords(content)} (${integration})`,
-	"key.used": ({ use }) => `This node's part of ${use === "opening" ? "an opening" : "a signature"}`,
+	"key.used": ({ use }) => `This node's share of ${use === "opening" ? "a decryption" : "a signature"}`,
 	"log.exported": ({ from, to }) => `Audit entries ${from} to ${to - 1}`,
 	"backup.made": () => "A backup",
 	"report.made": () => "A compliance report",

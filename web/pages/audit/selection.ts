@@ -1,4 +1,4 @@
-/** Which entries an address asks for. */
+/** Converts the page's query string to an audit log filter. */
 import type { EntryType } from "../../../src/audit/entry.ts";
 import type { ParamsOf } from "../../rpc/types.ts";
 
@@ -19,7 +19,7 @@ const EVENTS = {
 
 /** Calls are left out at first: the dashboard's own would bury the rest. */
 export const ALL_KINDS: Kinds = {
-	"All but calls": Object.values(EVENTS).flat(),
+	"All except RPC calls": Object.values(EVENTS).flat(),
 	All: [],
 	...EVENTS,
 	Calls: ["rpc"],

@@ -1,4 +1,4 @@
-/** One account: its balance, who spent it, its rules and who changed them. */
+/** One budget account: its balance, spending, rules and change history. */
 import type { ComponentChildren } from "preact";
 import {
 	Chart,
@@ -48,10 +48,10 @@ export function AccountDetail({
 				<Stat
 					label="Exact results"
 					value={formatCount(balance.exactResults)}
-					detail="jobs that epsilon does not bound"
+					detail="jobs not covered by epsilon"
 				/>
 				<Stat
-					label="Left"
+					label="Remaining"
 					value={formatNumber(balance.epsilonRemaining)}
 					detail={`${formatPercent(1 - shareUsed(balance))} of the limit`}
 				/>
@@ -59,11 +59,11 @@ export function AccountDetail({
 					<Stat
 						label="Runs out"
 						value={endText(balance, Date.now()) ?? withoutEnd}
-						detail={`${balance.exhaustedIn ? `by the limit of ${balance.exhaustedIn}, ` : ""}at the pace of the last ${WINDOW_DAYS} days`}
+						detail={`${balance.exhaustedIn ? `limited by ${balance.exhaustedIn}, ` : ""}at the rate of the last ${WINDOW_DAYS} days`}
 					/>
 				)}
 			</div>
-			{below.length > 0 && <Accounts title="Accounts below" balances={below} withoutEnd={withoutEnd} />}
+			{below.length > 0 && <Accounts title="Subaccounts" balances={below} withoutEnd={withoutEnd} />}
 			<Spending account={account} />
 			<Loaded query={shown}>
 				{({ budgets: [budget] }) =>
@@ -92,7 +92,7 @@ function Course({ budget }: OfBudget) {
 				x={{ label: "Time", values: [...course.keys()], isTime: true }}
 				series={[
 					{ label: "Spent", values: spent },
-					{ label: "Present limit", values: spent.map(() => budget.epsilon) },
+					{ label: "Current limit", values: spent.map(() => budget.epsilon) },
 				]}
 				empty="Nothing has been charged in this period."
 				fromZero
@@ -113,17 +113,17 @@ function Rules({ budget }: OfBudget) {
 			<Facts
 				facts={{
 					Kind: kindText(budget),
-					[budget.delegated ? "Reserved in" : "Below"]: parent && <AccountLink name={parent} />,
+					[budget.delegated ? "Reserved in" : "Parent"]: parent && <AccountLink name={parent} />,
 					Composition:
 						budget.composition === "adaptive"
 							? "Adaptive: jobs may depend on earlier results"
 							: "Planned: all jobs were fixed in advance",
-					"Spent, had all been planned":
+					"Spent under planned composition":
 						budget.composition === "adaptive" && formatNumber(budget.epsilonPlanned),
 					"Spent in all periods": period.number > 0 && formatNumber(budget.epsilonLifetime),
-					"Set aside below": epsilonDelegated > 0 && formatNumber(epsilonDelegated),
-					"Period began": formatDate(period.startedAt),
-					Renewed: period.endsAt ? formatDate(period.endsAt) : "Only by an officer",
+					"Reserved for subaccounts": epsilonDelegated > 0 && formatNumber(epsilonDelegated),
+					"Period started": formatDate(period.startedAt),
+					Renews: period.endsAt ? formatDate(period.endsAt) : "Manually, by a privacy officer",
 					Expires: expiresAt && formatDate(expiresAt),
 					...Object.fromEntries(limits),
 				}}
@@ -166,7 +166,7 @@ export function AccountActions({ balance }: { readonly balance: Balance }) {
 			>
 				<Field
 					label="Epsilon"
-					hint={`Now ${epsilon}. A higher limit weakens what is promised to each person in the data.`}
+					hint={`Currently ${epsilon}. A higher limit weakens the privacy guarantee for each person in the data.`}
 				>
 					<input name="epsilon" type="number" min="0" step="any" required />
 				</Field>
@@ -178,15 +178,15 @@ export function AccountActions({ balance }: { readonly balance: Balance }) {
 					title={`Freeze ${account}?`}
 					onConfirm={({ reason }) => call("budget.freeze", { account, reason })}
 				>
-					<p>Nothing can be charged to it or to any account below it, not even by a running job.</p>
-					<Field label="Reason" hint="Members whose jobs are refused for it can read it.">
+					<p>This blocks all charges to the account and its subaccounts, including those of running jobs.</p>
+					<Field label="Reason" hint="Shown to members whose jobs are refused because of the freeze.">
 						<input name="reason" maxLength={200} required />
 					</Field>
 				</Confirm>
 			) : (
 				<Confirm
 					label="Unfreeze"
-					title={`Let ${account} be charged again?`}
+					title={`Unfreeze ${account}?`}
 					onConfirm={() => call("budget.unfreeze", { account })}
 				/>
 			)}

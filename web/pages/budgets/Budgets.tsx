@@ -1,4 +1,4 @@
-/** All privacy accounts; `#/budgets/NAME` is one of them. */
+/** The Budgets page. `#/budgets/NAME` shows one account. */
 import type { ComponentChildren } from "preact";
 import { Confirm, Empty, Failure, Loaded, Notice, Page, Stat } from "../../components/index.ts";
 import { counted, formatCount, formatTime, MISSING } from "../../format.ts";
@@ -23,7 +23,7 @@ export function Budgets({ path: [name] }: Route) {
 	const withoutEnd = ends.data || ends.error ? MISSING : <span aria-busy="true">Loading…</span>;
 	if (name === undefined) {
 		return (
-			<Page title="Budgets" description="How much privacy loss each data set may bear, and who has used it.">
+			<Page title="Budgets" description="The privacy budget of each dataset, and who has spent it.">
 				<JumpedClock />
 				{noForecast}
 				<Loaded query={tree}>
@@ -54,7 +54,7 @@ export function Budgets({ path: [name] }: Route) {
 					balance ? (
 						<AccountDetail balance={balance} below={below} withoutEnd={withoutEnd} />
 					) : (
-						<Empty>There is no account of this name.</Empty>
+						<Empty>No account has this name.</Empty>
 					)
 				}
 			</Loaded>
@@ -77,11 +77,11 @@ function Headlines({
 	return (
 		<div class="stats">
 			<Stat
-				label="Data sets"
+				label="Datasets"
 				value={formatCount(datasets.length)}
-				detail={`${counted(balances.length, "account")} in all`}
+				detail={`${counted(balances.length, "account")} in total`}
 			/>
-			<Stat label="Running low" value={formatCount(that("low").length)} detail="a fifth or less is left" />
+			<Stat label="Running low" value={formatCount(that("low").length)} detail="20% or less remaining" />
 			<Stat
 				label="Closed to jobs"
 				value={formatCount(that("used_up", "frozen", "expired").length)}
@@ -102,12 +102,12 @@ function JumpedClock() {
 	if (!time?.jumped) return null;
 	return (
 		<Notice tone="warning">
-			The node’s clock has jumped from {formatTime(time.trusted)} to {formatTime(time.clock)}. No budget is
-			renewed until an officer confirms it.{" "}
+			The node’s clock has jumped from {formatTime(time.trusted)} to {formatTime(time.clock)}. Budgets do not
+			renew until a privacy officer confirms the time.{" "}
 			{may("budget.confirmClock") && (
 				<Confirm
 					label="Confirm"
-					title={`Is it ${formatTime(time.clock)}?`}
+					title={`Is the current time ${formatTime(time.clock)}?`}
 					onConfirm={() => call("budget.confirmClock", {})}
 				/>
 			)}

@@ -1,4 +1,4 @@
-/** What the ledger's figures mean for somebody who wants to spend. */
+/** Derives each account's status and forecast from the budget ledger. */
 import { formatWords } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 
@@ -108,7 +108,7 @@ export function runsOut({ exhaustedAt, exhaustedIn, period: { endsAt } }: End): 
 /** Undefined without a forecast. */
 export function endText(end: End, nowMs: number): string | undefined {
 	if (end.exhaustedAt === undefined) return undefined;
-	if (!runsOut(end)) return "renewed before";
+	if (!runsOut(end)) return "renews first";
 	const days = Math.round((Date.parse(end.exhaustedAt) - nowMs) / 86_400_000);
 	if (days < 2) return "any day";
 	if (days < 730) return `in ${days} days`;

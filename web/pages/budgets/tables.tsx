@@ -1,4 +1,4 @@
-/** Accounts and what was spent of them, for the list and for one account's page. */
+/** The account and spending tables, shared by the Budgets page and the account pages. */
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
@@ -43,7 +43,7 @@ export function AccountLink({ name }: { readonly name: string }) {
 }
 
 export function kindText({ kind }: Account): string {
-	return kind === "dataset" ? "Data set" : formatWords(kind);
+	return kind === "dataset" ? "Dataset" : formatWords(kind);
 }
 
 export function StandingOf({ balance: { account, standing, limitedBy } }: { readonly balance: Balance }) {
@@ -75,7 +75,7 @@ export function Spent(props: {
 const accountColumns = (withoutEnd: ComponentChildren): Column<Balance>[] => [
 	{ title: "Account", value: (one) => one.account, cell: (one) => <AccountLink name={one.account} /> },
 	{ title: "Kind", value: kindText, secondary: true },
-	{ title: "Below", value: (one) => one.parent, secondary: true },
+	{ title: "Parent", value: (one) => one.parent, secondary: true },
 	{
 		title: "Epsilon spent",
 		value: (one) => Math.round(100 * shareUsed(one)),
@@ -83,7 +83,7 @@ const accountColumns = (withoutEnd: ComponentChildren): Column<Balance>[] => [
 	},
 	{ title: "Exact results", value: (one) => one.exactResults, numeric: true },
 	{
-		title: "Left",
+		title: "Remaining",
 		value: (one) => Number(one.epsilonRemaining.toPrecision(3)),
 		numeric: true,
 		secondary: true,
@@ -110,7 +110,7 @@ export function Accounts({
 	return (
 		<Section
 			title={title}
-			description={`Forecasts assume the pace of the last ${WINDOW_DAYS} days, and count the limits of accounts above.`}
+			description={`Forecasts assume the spending rate of the last ${WINDOW_DAYS} days and include the limits of parent accounts.`}
 		>
 			<Table
 				label={title}
@@ -121,7 +121,7 @@ export function Accounts({
 				pageSize={15}
 				empty={
 					<>
-						No accounts yet. <code>althing data add</code> opens one for each data set.
+						No accounts yet. <code>althing data add</code> creates one for each dataset.
 					</>
 				}
 			/>
@@ -139,17 +139,17 @@ function epsilonColumn(title: string, part: keyof Expense["epsilons"]): Column<E
 }
 
 const EXPENSE_COLUMNS: Column<Expense>[] = [
-	{ title: "Who", value: (one) => one.spender },
+	{ title: "Spent by", value: (one) => one.spender },
 	{
-		title: "For what",
+		title: "Purpose",
 		value: (one) => one.purpose,
 		// What a node charges without a job has an id such as `query-…`.
 		cell: ({ job, purpose = job.slice(0, 12) }) =>
 			job.includes("-") ? `Local ${purpose}` : <a href={href(["jobs", job])}>{purpose}</a>,
 	},
-	{ title: "Data set", value: (one) => one.dataset, cell: (one) => <AccountLink name={one.dataset} /> },
+	{ title: "Dataset", value: (one) => one.dataset, cell: (one) => <AccountLink name={one.dataset} /> },
 	epsilonColumn("Training", "train"),
-	epsilonColumn("Held-out", "heldOut"),
+	epsilonColumn("Test", "heldOut"),
 	{ title: "When", value: (one) => one.lastAt, cell: (one) => <Time at={one.lastAt} />, secondary: true },
 ];
 
@@ -162,8 +162,8 @@ export function Spending({ account }: { readonly account?: string }) {
 	const mayHaveMore = jobs === undefined ? latestJobs > FIRST_JOBS : jobs === latestJobs;
 	return (
 		<Section
-			title="Who spent what"
-			description="Each job’s own epsilon, for training and for held-out records. An account’s figure is not their sum."
+			title="Spending by job"
+			description="Each job’s epsilon on the training set and the test set. An account’s total comes from composition, not from adding these up."
 			actions={
 				mayHaveMore && (
 					<button type="button" onClick={() => jobs && setLatestJobs(4 * jobs)}>

@@ -1,4 +1,4 @@
-/** Several jobs side by side. The address names them, so a comparison can be passed on. */
+/** The Compare page. The job ids are in the address, so a comparison can be shared as a link. */
 import type { ComponentChildren } from "preact";
 import { Loaded, Page, Section, Table } from "../../components/index.ts";
 import { formatDuration } from "../../format.ts";
@@ -35,7 +35,7 @@ export function Compare({ query }: Route) {
 	return (
 		<Page
 			title="Compare jobs"
-			description={`Choose up to ${MAX_JOBS} jobs. The figures of private jobs carry noise: a small difference may be chance.`}
+			description={`Select up to ${MAX_JOBS} jobs. Differentially private metrics are noisy, so small differences may be due to chance.`}
 			actions={
 				ids.length > 0 && (
 					<a class="button" href={href(["compare"])}>
@@ -77,7 +77,7 @@ function Comparison({ jobs }: { readonly jobs: readonly Job[] }) {
 		...measuresIn(jobs.flatMap(evaluatedRounds)).map((measure) =>
 			row(measure.title, (job) => headline(measure, evaluatedRounds(job))),
 		),
-		row("Time in rounds", ({ history }) =>
+		row("Total round time", ({ history }) =>
 			formatDuration(history.reduce((sum, { seconds }) => sum + seconds, 0)),
 		),
 	];
@@ -88,7 +88,7 @@ function Comparison({ jobs }: { readonly jobs: readonly Job[] }) {
 				rows={rows}
 				rowKey={({ key }) => key}
 				filterable={false}
-				empty="They have the same settings."
+				empty="These jobs have the same settings."
 				columns={[
 					{ title: head, cell: ({ key }) => key },
 					...lines.map(({ label }, at) => ({
@@ -101,7 +101,7 @@ function Comparison({ jobs }: { readonly jobs: readonly Job[] }) {
 	);
 	return (
 		<>
-			{section("Outcomes", "Figure", outcomes)}
+			{section("Results", "Metric", outcomes)}
 			<Charts jobs={lines} />
 			{jobs.length > 1 && section("Settings that differ", "Key", differences(jobs.map(({ spec }) => spec)))}
 		</>

@@ -1,4 +1,7 @@
-/** Where the controls of each law stand: `#/compliance/LAW`, and `#/compliance/LAW/CONTROL` with its evidence. */
+/**
+ * The Compliance page. `#/compliance/LAW` lists a law's controls, and `#/compliance/LAW/CONTROL` shows one
+ * with its evidence.
+ */
 import {
 	type Column,
 	Download,
@@ -62,7 +65,7 @@ export function Compliance({ path: [name = "gdpr", id] }: Route) {
 	const { laws = [], integrity, logSize, asOf } = status.data ?? {};
 	const law = laws.find((one) => one.law === name);
 	const tampered = integrity?.verified === false && (
-		<Notice tone="bad">The audit log fails verification: {integrity.problem}</Notice>
+		<Notice tone="bad">The audit log failed verification: {integrity.problem}</Notice>
 	);
 	if (id !== undefined) {
 		const control = law?.controls.find((one) => one.id === id);
@@ -91,13 +94,11 @@ export function Compliance({ path: [name = "gdpr", id] }: Route) {
 		href: href(["compliance", each]),
 		isCurrent: each === name,
 	}));
-	const basis = asOf
-		? ` By ${formatCount(logSize)} entries of the audit log, as of ${formatTime(asOf)}.`
-		: "";
+	const basis = asOf ? ` Based on ${formatCount(logSize)} audit log entries, as of ${formatTime(asOf)}.` : "";
 	return (
 		<Page
 			title="Compliance"
-			description={`Evidence, not a legal verdict.${basis}`}
+			description={`This is evidence, not a legal assessment.${basis}`}
 			actions={law && <Reports law={law.law} />}
 		>
 			{tampered}

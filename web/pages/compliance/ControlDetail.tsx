@@ -1,4 +1,4 @@
-/** One control: what the law requires, what the node found and where, and what people attested. */
+/** One control: its legal requirement, the node's findings with their evidence, and attestations. */
 
 import { useRef } from "preact/hooks";
 import { Confirm, Facts, Field, Section, Sentence, Status, type Tone } from "../../components/index.ts";
@@ -57,7 +57,7 @@ export function ControlDetail({ control }: { readonly control: Control }) {
 			{checks.length > 0 && (
 				<Section
 					title="Checks"
-					description="What the node found, with the entries of its audit log that show it."
+					description="Automated findings, with the audit log entries that support them."
 				>
 					{checks.map(({ id, outcome, text, finding, entries }) => (
 						<article key={id} class="stack finding">
@@ -76,7 +76,10 @@ export function ControlDetail({ control }: { readonly control: Control }) {
 				</Section>
 			)}
 			{attestations.length > 0 && (
-				<Section title="Attestations" description="What no node can see, and a person has to state.">
+				<Section
+					title="Attestations"
+					description="Facts that the node cannot check, so a person must attest to them."
+				>
 					{attestations.map((attestation) => (
 						<Attested key={attestation.id} attestation={attestation} />
 					))}
@@ -103,7 +106,7 @@ function Attested({ attestation }: { readonly attestation: Attestation }) {
 					Filed: filed && `${formatDate(filed.at)} by ${filed.by}, entry ${filed.entry}`,
 					Expires: filed && formatDate(filed.expiresAt),
 					"Document’s SHA-256": filed && <code>{filed.documentSha256}</code>,
-					"Kept at": filed?.reference,
+					Location: filed?.reference,
 				}}
 			/>
 		</article>
@@ -133,10 +136,13 @@ function Attest({ attestation: { id, statement, role } }: { readonly attestation
 					))}
 				</select>
 			</Field>
-			<Field label="Document" hint="It stays on this device. Only its hash goes to the audit log.">
+			<Field
+				label="Document"
+				hint="The document stays on this device. Only its hash is recorded in the audit log."
+			>
 				<input ref={chosen} type="file" required />
 			</Field>
-			<Field label="Kept at" hint="Optional: where an auditor finds it.">
+			<Field label="Location" hint="Optional. Where an auditor can find the document.">
 				<input name="reference" maxLength={200} />
 			</Field>
 		</Confirm>

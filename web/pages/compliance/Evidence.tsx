@@ -1,4 +1,4 @@
-/** The entries that a check rests on, read from the audit log a few at a time. */
+/** The audit entries that support a check, loaded a few at a time. */
 
 import { useState } from "preact/hooks";
 import { Code, Loaded } from "../../components/index.ts";

@@ -1,4 +1,4 @@
-/** The entries of the audit log that a check cites, as ascending ranges with both ends included. */
+/** Paginates the audit entries that a check cites, given as ascending inclusive ranges. */
 type Ranges = readonly (readonly [number, number])[];
 
 export function citedCount(ranges: Ranges): number {

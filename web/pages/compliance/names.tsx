@@ -1,4 +1,4 @@
-/** The audit log speaks of members and jobs by their ids. */
+/** Replaces the peer ids and job ids in audit text with names and links. */
 import type { ComponentChildren } from "preact";
 import { href } from "../../frame/route.ts";
 import { useOrganizations, useQuery } from "../../rpc/hooks.ts";

@@ -12,7 +12,7 @@ export function Disclosure({ disclosure }: Props) {
 	const { status } = disclosure;
 	return (
 		<Section
-			title="What it reveals"
+			title="What this job reveals"
 			actions={<Status tone={status === "stable" ? "neutral" : "warning"}>{sentence(status)}</Status>}
 		>
 			<DisclosedItems disclosure={disclosure} />

@@ -1,4 +1,4 @@
-/** A job's finished rounds, and what came of them. */
+/** A job's completed rounds: charts, the round table and the result. */
 
 import { useMemo } from "preact/hooks";
 import type { Cell, ResultView } from "../../../src/jobs/results/presentation.ts";
@@ -44,7 +44,7 @@ export function NoiseNotice({ job: { history, finalEvaluation } }: { readonly jo
 		finalEvaluation?.tooNoisy && "the final model",
 	].filter(Boolean);
 	if (whose.length === 0) return null;
-	return <p class="muted">The metrics of {whose.join(" and of ")} are mostly noise and are left out.</p>;
+	return <p class="muted">The metrics of {whose.join(" and ")} are mostly noise and are not shown.</p>;
 }
 
 export function RoundTable({ job }: { readonly job: Job }) {
@@ -60,7 +60,7 @@ export function RoundTable({ job }: { readonly job: Job }) {
 		[
 			`${survivors.length} of ${cohort.length}`,
 			...cohort.filter((peer) => !survivors.includes(peer)).map((peer) => `without ${nameOf(peer)}`),
-			...leftOut.map((peer) => `${nameOf(peer)} screened out`),
+			...leftOut.map((peer) => `${nameOf(peer)} filtered out`),
 			...excluded.map((peer) => `${nameOf(peer)} excluded`),
 			...(attempt > 0 ? [`attempt ${attempt + 1}`] : []),
 		].join(", ");
@@ -78,10 +78,10 @@ export function RoundTable({ job }: { readonly job: Job }) {
 			})),
 		figure("Sent", (round) => round.bytesSent, formatBytes),
 		figure("Received", (round) => round.bytesReceived, formatBytes),
-		figure("Took", (round) => round.seconds, formatDuration, false),
+		figure("Duration", (round) => round.seconds, formatDuration, false),
 	];
 	return (
-		<Section title="Rounds" description="Epsilon, bytes and time are this organization's.">
+		<Section title="Rounds" description="Epsilon, traffic and duration are measured at this node.">
 			<Table
 				label="Rounds"
 				rows={history}

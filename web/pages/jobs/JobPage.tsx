@@ -1,4 +1,4 @@
-/** One job, round by round. */
+/** The page of one job. */
 
 import {
 	Confirm,
@@ -85,8 +85,8 @@ function Course({ job }: Props) {
 			{job.presentation?.result && <Answer job={job} result={job.presentation.result} />}
 			{job.neighbours && (
 				<p class="muted">
-					Gossip has no common model. Loss and accuracy are of this organization's own records, without noise:
-					the role of a data scientist does not see them.
+					Gossip training has no global model. Loss and accuracy are computed on this organization's own
+					records without noise, so the data scientist role cannot see them.
 				</p>
 			)}
 			<NoiseNotice job={job} />
@@ -112,9 +112,9 @@ function About({ job }: Props) {
 						Parameters: parameters && formatCount(parameters),
 						Privacy: privacyText(job),
 						"Keys queried here": job.keysQueried !== undefined && formatCount(job.keysQueried),
-						"Secure sum":
+						"Secure aggregation":
 							secureSum &&
-							`Of at least ${secureSum.minimumSurvivors} of ${secureSum.participants}; ${secureSum.assumedCorrupt} assumed corrupt`,
+							`At least ${secureSum.minimumSurvivors} of ${secureSum.participants} participants; ${secureSum.assumedCorrupt} assumed corrupt`,
 						Id: <code>{job.id}</code>,
 					}}
 				/>
@@ -165,7 +165,7 @@ function Actions({ job }: Props) {
 			)}
 			{may("job.resume") && (state === "failed" || state === "waiting") && (
 				<Confirm label="Resume" title={`Resume ${name}?`} onConfirm={() => call("job.resume", { job: id })}>
-					<p>This node takes the job up again from its last agreed round.</p>
+					<p>This node resumes the job from its last certified round.</p>
 				</Confirm>
 			)}
 			{may("job.abort") && self !== undefined && (isUnderWay(job) || state === "failed") && (
@@ -177,11 +177,11 @@ function Actions({ job }: Props) {
 				>
 					<p>
 						{job.proposer === self
-							? "The job ends for good, at every organization."
-							: "This organization leaves the job; the others may go on."}{" "}
-						What it has spent of the budget stays spent.
+							? "This permanently ends the job at every organization."
+							: "This organization leaves the job. The others may continue."}{" "}
+						Budget that is already spent is not refunded.
 					</p>
-					<Field label="Reason" hint="Told to the other organizations.">
+					<Field label="Reason" hint="Sent to the other organizations.">
 						<input name="reason" maxLength={500} />
 					</Field>
 				</Confirm>

@@ -1,3 +1,4 @@
+/** Displays a job's technique, state and progress. */
 import { Meter, Status, type Tone } from "../../components/index.ts";
 import { formatCount, formatState, formatWords } from "../../format.ts";
 import type { Job } from "./rounds.ts";

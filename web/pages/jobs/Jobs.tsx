@@ -1,4 +1,4 @@
-/** All jobs, or the one that the address names. */
+/** The Jobs page. `#/jobs/ID` shows one job. */
 import { type Column, Loaded, Page, Table, Tabs, Time } from "../../components/index.ts";
 import { formatWords } from "../../format.ts";
 import { href, type Route } from "../../frame/route.ts";
@@ -48,7 +48,7 @@ export function useJobColumns(): Column<Summary>[] {
 		{ title: "State", value: (job) => job.state, cell: (job) => <JobState state={job.state} /> },
 		{ title: "Rounds", value: (job) => job.round, cell: (job) => <JobProgress job={job} /> },
 		{ title: "Technique", value: (job) => techniqueName(job), secondary: true },
-		{ title: "Data set", value: (job) => job.dataset, secondary: true },
+		{ title: "Dataset", value: (job) => job.dataset, secondary: true },
 		{ title: "Proposed by", value: (job) => nameOf(job.proposer), secondary: true },
 		{
 			title: "Proposed",
@@ -64,14 +64,14 @@ function JobList({ view }: { readonly view: string }) {
 	const columns = useJobColumns();
 	const tabsOf = (jobs: readonly Summary[]) =>
 		[...VIEWS].map(([name, shows]) => ({
-			title: `${formatWords(name)} (${jobs.filter(shows).length})`,
+			title: `${name === "under-way" ? "Active" : formatWords(name)} (${jobs.filter(shows).length})`,
 			href: href(["jobs"], { view: name }),
 			isCurrent: name === view,
 		}));
 	return (
 		<Page
 			title="Jobs"
-			description="Trainings, queries and computations that were proposed to this organization, or by it."
+			description="Training jobs, queries and computations proposed by or to this organization."
 			actions={
 				may("job.submit") && (
 					<a class="button primary" href={href(["new-job"])}>
@@ -89,7 +89,7 @@ function JobList({ view }: { readonly view: string }) {
 							rows={jobs.filter(VIEWS.get(view) ?? Boolean)}
 							rowKey={(job) => job.id}
 							columns={columns}
-							empty={jobs.length === 0 ? "No job has been proposed yet." : "No job is in this state."}
+							empty={jobs.length === 0 ? "No job has been proposed yet." : "No jobs are in this state."}
 						/>
 					</div>
 				)}

@@ -1,4 +1,4 @@
-/** Who is in the round, whom it waits for and why. */
+/** A job's live status: who is in the current round, and whom the job is waiting for and why. */
 import { Loaded, Notice, Section, Status, Table } from "../../components/index.ts";
 import { formatDuration, formatState, formatWords } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
@@ -26,13 +26,13 @@ export function Now({ job }: { readonly job: string }) {
 			<Loaded query={status}>
 				{({ now, reason }) =>
 					now === undefined ? (
-						<p>It waits for nothing here{reason && `: ${reason}`}.</p>
+						<p>The job is not waiting on this node{reason && `: ${reason}`}.</p>
 					) : (
 						<>
 							<p class="job-now">{now.message}</p>
 							{reason && !now.message.includes(reason) && <Notice tone="warning">{reason}</Notice>}
 							<Table
-								label="Members now"
+								label="Member status"
 								rows={now.members}
 								rowKey={({ peer }) => peer}
 								pageSize={10}
@@ -40,18 +40,18 @@ export function Now({ job }: { readonly job: string }) {
 								columns={[
 									{ title: "Organization", value: (one) => one.organization },
 									{
-										title: "Part",
+										title: "Status",
 										value: (one) =>
-											`${formatState(one.part)}${one.peer === now.coordinator ? ", coordinates" : ""}`,
+											`${formatState(one.part)}${one.peer === now.coordinator ? ", coordinator" : ""}`,
 									},
 									{
-										title: "Link",
+										title: "Connection",
 										secondary: true,
 										value: (one) => Number(one.connected),
-										cell: (one) => (one.connected ? "Connected" : <Status tone="bad">Away</Status>),
+										cell: (one) => (one.connected ? "Connected" : <Status tone="bad">Unreachable</Status>),
 									},
 									{
-										title: "Waited for",
+										title: "Pending step",
 										value: (one) => Number(!one.awaited),
 										cell: (one) =>
 											one.awaited ? (

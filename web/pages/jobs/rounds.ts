@@ -1,4 +1,4 @@
-/** A job's rounds as figures to draw. Rounds count from 1 for people. */
+/** Extracts chart series and headline metrics from a job's rounds. Displayed rounds count from 1. */
 import type { Interval } from "../../../src/jobs/results/digits.ts";
 import {
 	accuracyText,
@@ -40,7 +40,7 @@ const QUALITY: readonly Measure[] = [
 		noisy: { interval: (round) => round.meanErrorInterval, text: errorText },
 	},
 	{
-		title: "Held-out loss",
+		title: "Test loss",
 		of: (round) => informative(round).evaluationLoss,
 		format: formatNumber,
 		noisy: { interval: (round) => round.evaluationLossInterval, text: lossText },

@@ -1,4 +1,4 @@
-/** A job's specification as a flat list. */
+/** Flattens a job's specification into a list of settings. */
 type Spec = Readonly<Record<string, unknown>>;
 
 export function isObject(value: unknown): value is Spec {

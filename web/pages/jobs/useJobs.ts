@@ -1,3 +1,4 @@
+/** Loads jobs and keeps them up to date. */
 import { useRef } from "preact/hooks";
 import { call } from "../../rpc/call.ts";
 import { type Query, useLive } from "../../rpc/hooks.ts";

@@ -1,4 +1,4 @@
-/** A model's files in the format that somebody asks for: the node writes none before. */
+/** Model downloads. The node exports a format only on request. */
 import { useState } from "preact/hooks";
 import { Download, fetchFile, Loaded, Section, Table } from "../../components/index.ts";
 import { formatBytes } from "../../format.ts";
@@ -32,13 +32,13 @@ export function Files({ model }: { readonly model: ResultOf<"model.show"> }) {
 	return (
 		<Section
 			title="Download"
-			description="Choose a format. Each download is entered in the audit log."
+			description="Choose a format. Each download is recorded in the audit log."
 			actions={buttons}
 		>
 			{model.personal && (
 				<label>
-					<input type="checkbox" checked={personal} onChange={() => setPersonal(!personal)} /> This
-					organization's own model in place of the common one
+					<input type="checkbox" checked={personal} onChange={() => setPersonal(!personal)} /> Use this
+					organization's personalized model instead of the global model
 				</label>
 			)}
 			{format && (

@@ -1,4 +1,4 @@
-/** One model: its files and its card. */
+/** The page of one model: its metrics, files and model card. */
 
 import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { Code, Facts, Loaded, Page, Section, Stat, Table, Time } from "../../components/index.ts";
@@ -24,7 +24,7 @@ export function ModelPage({ job }: { readonly job: string }) {
 			description={
 				data && (
 					<>
-						The model after {counted(data.round, "round")}, made <Time at={data.createdAt} />
+						The model after {counted(data.round, "round")}, created <Time at={data.createdAt} />
 					</>
 				)
 			}
@@ -49,7 +49,7 @@ export function ModelPage({ job }: { readonly job: string }) {
 								}
 							/>
 							<Stat
-								label="Held-out loss"
+								label="Test loss"
 								value={<Estimate text={lossOf(model)} />}
 								detail={informative(model).evaluationLossInterval && "95 % interval"}
 							/>

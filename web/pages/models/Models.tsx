@@ -1,4 +1,4 @@
-/** The latest model of every training, or the one whose job the address names. */
+/** The Models page: the latest model of each training job. `#/models/ID` shows one. */
 import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { Loaded, Page, Table, Time } from "../../components/index.ts";
 import { EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
@@ -14,7 +14,10 @@ export function Models({ path: [job] }: Route) {
 function ModelList() {
 	const list = useQuery("model.list", {}, { on: ["job.state", "job.round"] });
 	return (
-		<Page title="Models" description="The latest model of each training that this organization took part in.">
+		<Page
+			title="Models"
+			description="The latest model of each training job that this organization participated in."
+		>
 			<div class="card">
 				<Loaded query={list}>
 					{({ models }) => (
@@ -22,7 +25,7 @@ function ModelList() {
 							label="Models"
 							rows={models}
 							rowKey={({ id }) => id}
-							empty="No model yet. One appears after the first round of a training."
+							empty="No models yet. A model appears after the first round of a training job."
 							columns={[
 								{
 									title: "Model",
@@ -34,7 +37,7 @@ function ModelList() {
 									value: (one) => informative(one).accuracy,
 									cell: (one) =>
 										[
-											`${informative(one).meanError === undefined ? "" : "off by "}${scoreOf(one)}`,
+											`${informative(one).meanError === undefined ? "" : "mean error "}${scoreOf(one)}`,
 											modelCaveat(one),
 										]
 											.filter(Boolean)
@@ -63,7 +66,7 @@ function ModelList() {
 									secondary: true,
 								},
 								{
-									title: "Made",
+									title: "Created",
 									value: (one) => one.createdAt,
 									cell: (one) => <Time at={one.createdAt} />,
 									numeric: true,

@@ -1,4 +1,4 @@
-/** Reads the Markdown that the node writes for a model card into plain texts. Nothing in it becomes a link or markup. */
+/** Parses the Markdown of a model card into plain text blocks. Nothing in it becomes a link or markup. */
 
 export type Block =
 	| { readonly kind: "text"; readonly text: string }

@@ -1,4 +1,4 @@
-/** A model's held-out metrics, each with its interval. */
+/** Formats a model's test metrics with their confidence intervals. */
 import {
 	accuracyText,
 	errorText,

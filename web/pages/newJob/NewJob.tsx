@@ -1,4 +1,4 @@
-/** A form that writes a job file, which the node checks as one types. */
+/** The New job page: a form that builds a job file, which the node validates as the user types. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Code, Download, Empty, Field, Loaded, Page, Section } from "../../components/index.ts";
 import { useQuery } from "../../rpc/hooks.ts";
@@ -25,13 +25,14 @@ export function NewJob() {
 	return (
 		<Page
 			title="New job"
-			description="Checked as you type against the charter, and this organization's policy and budget. Checking spends nothing."
+			description="The job is checked as you type against the charter and this organization's policy and budget. Checking spends no budget."
 		>
 			<Loaded query={list}>
 				{() =>
 					name === undefined ? (
 						<Empty>
-							A job needs a data set. The node's operator registers one with <code>althing data add</code>.
+							A job needs a dataset. Ask the node's operator to register one with{" "}
+							<code>althing data add</code>.
 						</Empty>
 					) : (
 						<Loaded query={{ ...shown, data }}>
@@ -98,7 +99,7 @@ function Editor({
 			{isForm ? (
 				<Code>{file}</Code>
 			) : (
-				<Field label="Text of the file" hint="Any technique and any key of a job file.">
+				<Field label="File contents" hint="You can use any technique and any job file key.">
 					<textarea
 						class="job-file"
 						rows={26}

@@ -1,4 +1,4 @@
-/** What the node says of a job file, what the job costs, and the way to submit it. */
+/** The node's verdict on a job file, the job's cost and the submit button. */
 import { Confirm, Facts, Failure, Meter, Notice, Section, Sentence, Status } from "../../components/index.ts";
 import { counted, formatBytes, formatCount, formatNumber } from "../../format.ts";
 import { href, navigate } from "../../frame/route.ts";
@@ -25,7 +25,7 @@ export function Verdict({ problems, notices, spec, cost, error, isCurrent }: Ver
 		<Status tone="neutral">{error ? "Not checked" : "Checking"}</Status>
 	);
 	return (
-		<Section title="Check and cost" actions={<span role="status">{status}</span>}>
+		<Section title="Validation and cost" actions={<span role="status">{status}</span>}>
 			<Failure error={error} />
 			{problems.map((text) => (
 				<Notice key={text} tone="warning">
@@ -40,7 +40,7 @@ export function Verdict({ problems, notices, spec, cost, error, isCurrent }: Ver
 			{cost && <Cost cost={cost} />}
 			{cost?.disclosure && (
 				<details>
-					<summary>What it reveals</summary>
+					<summary>What this job reveals</summary>
 					<DisclosedItems disclosure={cost.disclosure} />
 				</details>
 			)}
@@ -53,8 +53,8 @@ export function Verdict({ problems, notices, spec, cost, error, isCurrent }: Ver
 					onConfirm={submit}
 				>
 					<p>
-						The job is signed in this organization's name, and starts once enough members approve it. What its
-						rounds spend cannot be taken back.
+						The job is signed on behalf of this organization, and starts once enough members approve it. The
+						privacy budget that it spends cannot be recovered.
 					</p>
 					{cost && <Cost cost={cost} />}
 				</Confirm>
@@ -69,9 +69,9 @@ function Cost({ cost }: { readonly cost: NonNullable<Check["cost"]> }) {
 		<Facts
 			facts={{
 				Privacy: privacyText(cost),
-				"Budget here": budget && (
+				"Local budget": budget && (
 					<Meter
-						label="Budget here"
+						label="Local budget"
 						value={budget.epsilonBefore}
 						pending={budget.epsilonAfter - budget.epsilonBefore}
 						max={budget.epsilonLimit}
@@ -80,7 +80,7 @@ function Cost({ cost }: { readonly cost: NonNullable<Check["cost"]> }) {
 				),
 				Work: `${counted(rounds, "round")} at ${counted(participants, "organization")}`,
 				Parameters: parameters && formatCount(parameters),
-				"Each update": participants > 1 && messageBytes > 0 && formatBytes(messageBytes),
+				"Update size": participants > 1 && messageBytes > 0 && formatBytes(messageBytes),
 			}}
 		/>
 	);

@@ -1,4 +1,6 @@
-/** What the form asks about a data set, given what has been typed so far. Suggestions come from its public description. */
+/**
+ * The job form's fields for a dataset and the input so far. Defaults come from the dataset's public schema.
+ */
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { roundedExact } from "../../../src/jobs/results/digits.ts";
 import { formatWords } from "../../format.ts";
@@ -24,9 +26,9 @@ interface QueriedColumn {
 
 const TREES = ["boosted_trees", "explainable_boosting"];
 const TECHNIQUES: Typed = {
-	federated_learning: "Train with the federation",
-	query: "Ask the federation a question",
-	differential_privacy: "Train here alone",
+	federated_learning: "Federated learning",
+	query: "Federated query",
+	differential_privacy: "Local training (central DP)",
 };
 const TRAINING_SHARE = 0.8;
 const BINS = 10;
@@ -74,10 +76,10 @@ export function formOf({ dataset, datasets, members }: Surroundings, typed: Type
 		"name",
 		"Name",
 		dataset.name.replace(/[._]/g, "-"),
-		"Lower-case letters, digits, hyphens.",
+		"Lowercase letters, digits and hyphens.",
 	);
-	form.ask("text", "description", "Purpose", "", "Read by those who approve it.");
-	form.choose("data.set", "Data set", datasets, String);
+	form.ask("text", "description", "Purpose", "", "Shown to approvers.");
+	form.choose("data.set", "Dataset", datasets, String);
 	const techniques = members > 1 ? Object.keys(TECHNIQUES) : ["differential_privacy"];
 	const technique = form.choose("technique", "Technique", techniques, (name) => TECHNIQUES[name]!);
 	if (technique === "query") askQuery(form, dataset);
@@ -103,35 +105,36 @@ function askTraining(form: Form, { records, rows }: Surroundings["dataset"], sit
 		"heldBy" in features ? ["trainer"] : [linear, "multilayer_perceptron", ...TREES],
 	);
 	const isTrees = TREES.includes(kind);
-	if (kind === "trainer") form.ask("text", "model.name", "Trainer", "", "As it was added to this node.");
+	if (kind === "trainer")
+		form.ask("text", "model.name", "Trainer", "", "The name it is registered under on this node.");
 	if (kind === "multilayer_perceptron")
-		form.ask("numbers", "model.hidden", "Hidden layers", 32, "Units of each, with commas.");
-	form.ask("number", "training.rounds", "Rounds", isTrees ? 100 : 30, "All of them share the epsilon.");
+		form.ask("numbers", "model.hidden", "Hidden layers", 32, "Units per layer, separated by commas.");
+	form.ask("number", "training.rounds", "Rounds", isTrees ? 100 : 30, "All rounds share the job's epsilon.");
 	form.ask(
 		"number",
 		`training.${isTrees ? "learningRate" : "serverLearningRate"}`,
 		"Learning rate",
 		isTrees ? 0.3 : 0.5,
-		"Step size of the common model.",
+		"Step size for the global model.",
 	);
-	if (!isTrees) form.ask("number", "training.momentum", "Momentum", 0.9, "From 0 to below 1.");
+	if (!isTrees) form.ask("number", "training.momentum", "Momentum", 0.9, "At least 0 and less than 1.");
 	form.ask(
 		"number",
 		"training.evaluateEveryRounds",
 		"Evaluate every",
 		isTrees ? 10 : 5,
-		"Rounds. More often is noisier.",
+		"In rounds. Frequent evaluation is noisier.",
 	);
 	askPrivacy(form, "privacy");
 	form.fixed["privacy.mechanism"] = "distributed_gaussian";
 	if (isTrees) return;
-	form.ask("number", "privacy.clippingNorm", "Clipping norm", 1, "Bound on a record's gradient.");
+	form.ask("number", "privacy.clippingNorm", "Clipping norm", 1, "Maximum norm of each record's gradient.");
 	const rate = form.ask(
 		"number",
 		"privacy.samplingRate",
 		"Sampling rate",
 		0.5,
-		"Share of the records in a round.",
+		"Fraction of records used per round.",
 	);
 	// Every member reads the file, and an administrator's page knows the exact number of records.
 	const unit = 10 ** Math.max(1, String(rows).length - 1);
@@ -141,18 +144,18 @@ function askTraining(form: Form, { records, rows }: Surroundings["dataset"], sit
 		"training.expectedBatch",
 		"Expected batch",
 		batch > 0 ? batch : 1,
-		"Records in a round at all sites, roughly. Every member sees it.",
+		"Approximate records per round across all participants. Visible to every member.",
 	);
 }
 
 function askPrivacy(form: Form, under: string): void {
 	form.group("Privacy");
-	form.ask("number", `${under}.epsilon`, "Epsilon", 1, "For each record, over the whole job.");
-	form.ask("number", `${under}.delta`, "Delta", "1e-6", "Well below 1 / records.");
+	form.ask("number", `${under}.epsilon`, "Epsilon", 1, "Per record, for the whole job.");
+	form.ask("number", `${under}.delta`, "Delta", "1e-6", "Well below 1 / number of records.");
 }
 
 function askQuery(form: Form, dataset: Surroundings["dataset"]): void {
-	form.group("Question");
+	form.group("Query");
 	const kind = form.choose("query.kind", "Statistic", [
 		"count",
 		"histogram",
@@ -176,8 +179,15 @@ function askQuery(form: Form, dataset: Surroundings["dataset"]): void {
 		);
 		if (categories !== undefined) form.fixed["query.by.categories"] = categories;
 		else if (isHistogram)
-			form.ask("numbers", "query.by.edges", "Edges", edges.join(", "), "Of the bins, ascending.");
-		else form.ask("numbers", "query.bounds", "Bounds", `${least}, ${most}`, "Values beyond are clamped.");
+			form.ask("numbers", "query.by.edges", "Edges", edges.join(", "), "Bin edges in ascending order.");
+		else
+			form.ask(
+				"numbers",
+				"query.bounds",
+				"Bounds",
+				`${least}, ${most}`,
+				"Values outside the bounds are clamped.",
+			);
 	}
 	askPrivacy(form, "query.privacy");
 }

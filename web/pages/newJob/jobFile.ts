@@ -1,4 +1,7 @@
-/** From a form's texts to a job file, and from the node's problems back to the fields. The node alone judges values. */
+/**
+ * Converts form fields to a job file, and maps the node's validation errors back to fields. Only the node
+ * validates values.
+ */
 
 export interface FormField {
 	/** Dotted, as in the file. */

@@ -1,4 +1,4 @@
-/** This node's machine: disk, clock, worker load, and what the doctor finds. */
+/** The Node page: disk, clock, worker load and health checks. */
 import { useEffect, useState } from "preact/hooks";
 import {
 	Chart,
@@ -38,7 +38,7 @@ export function NodePage() {
 	const status = useQuery("node.status", {}, LIVE);
 	const resources = useQuery("node.resources", {}, LIVE);
 	return (
-		<Page title="Node" description="The machine that this organization's node runs on.">
+		<Page title="Node" description="Resources and health of this node.">
 			<Loaded query={resources}>{(now) => <Headlines {...now} />}</Loaded>
 			<Section title="Worker load" description="Since this page was opened.">
 				{resources.data && <LoadCharts now={resources.data} />}
@@ -78,7 +78,7 @@ function Headlines({ disk, clock, workers, process }: Resources) {
 							text={`${formatPercent(1 - disk.freeBytes / disk.sizeBytes)} used`}
 						/>
 					) : (
-						<Status tone={TONES[disk.state]}>Running out</Status>
+						<Status tone={TONES[disk.state]}>Low on space</Status>
 					)
 				}
 			/>
@@ -89,7 +89,7 @@ function Headlines({ disk, clock, workers, process }: Resources) {
 					clock.state === "ok" ? (
 						compared
 					) : (
-						<Status tone="warning">{clock.hasJumped ? "Has jumped" : "Set it by NTP"}</Status>
+						<Status tone="warning">{clock.hasJumped ? "Clock jumped" : "Sync it with NTP"}</Status>
 					)
 				}
 			/>
@@ -111,9 +111,9 @@ function LoadCharts({ now }: { readonly now: Resources }) {
 		<div class="columns">
 			<Chart
 				{...shared}
-				title="Processor"
+				title="CPU"
 				format={formatPercent}
-				series={[{ label: "Of one core", values: valuesOf("cores") }]}
+				series={[{ label: "Share of one core", values: valuesOf("cores") }]}
 			/>
 			<Chart
 				{...shared}
@@ -140,10 +140,10 @@ function Work({ work, queuedJobs }: NodeStatus) {
 				sort={{ by: "Thread time", descending: true }}
 				filterable={false}
 				pageSize={10}
-				empty="No job uses the workers."
+				empty="No jobs are using the workers."
 				columns={[
 					{ title: "Job", cell: ({ job }) => linkTo(job) },
-					{ title: "Open tasks", numeric: true, value: (use) => use.outstanding },
+					{ title: "Pending tasks", numeric: true, value: (use) => use.outstanding },
 					{
 						title: "Thread time",
 						numeric: true,
@@ -168,7 +168,7 @@ function Checks() {
 	return (
 		<Section
 			title="Checks"
-			description={<Sentence text="What `althing doctor` finds." />}
+			description={<Sentence text="The results of `althing doctor`." />}
 			actions={
 				<button type="button" onClick={doctor.refetch}>
 					Check again

@@ -1,4 +1,4 @@
-/** The other members, the links to them, and whether enough are in reach to decide. */
+/** The Peers page: connections to the other members, and whether a quorum is reachable. */
 import {
 	type Column,
 	Empty,
@@ -29,10 +29,10 @@ const LIVE = { ...CHANGES, everyMs: 5_000 };
 export function Peers() {
 	const federation = useQuery("federation.show", {}, CHANGES);
 	return (
-		<Page title="Peers" description="The other organizations, as this node sees them.">
+		<Page title="Peers" description="This node's connections to the other organizations.">
 			{federation.error?.code === "federation.none" ? (
 				<Empty>
-					<Sentence text="This node belongs to no federation. Found one with `althing federation create`, or join one with `althing federation join`." />
+					<Sentence text="This node is not in a federation. Create one with `althing federation create`, or join one with `althing federation join`." />
 				</Empty>
 			) : (
 				<Loaded query={federation}>
@@ -65,12 +65,16 @@ function Reach({ name, charterVersion, members, quorum, corruption, protection, 
 			<div class="stats">
 				<Stat label="Federation" value={name} detail={`Charter version ${charterVersion}`} />
 				<Stat
-					label="Members in reach"
+					label="Reachable members"
 					value={`${reachable} of ${members.length}`}
-					detail="This node included"
+					detail="Including this node"
 				/>
 				<Stat label="Quorum" value={quorum} detail={`Assuming ${counted(corruption, "corrupt member")}`} />
-				<Stat label="May still go down" value={Math.max(0, spare)} detail="Before decisions stop" />
+				<Stat
+					label="Spare members"
+					value={Math.max(0, spare)}
+					detail="Can go offline without losing the quorum"
+				/>
 			</div>
 			<p>{protection}</p>
 		</>
@@ -90,17 +94,17 @@ function Links({ members }: Federation) {
 	};
 	const others: Link[] = members.filter(({ self }) => !self);
 	return (
-		<Section title="Links" description="Bytes are counted since this node started.">
+		<Section title="Connections" description="Traffic is counted since this node started.">
 			<Loaded query={known}>
 				{({ peers }) => (
 					<Table
-						label="Links"
+						label="Connections"
 						rows={[...new Map([...others, ...peers].map((link) => [link.peer, link])).values()]}
 						rowKey={({ peer }) => peer}
-						sort={{ by: "Link" }}
+						sort={{ by: "Connection" }}
 						columns={may("node.resources") ? [...COLUMNS, clock] : COLUMNS}
 						empty={
-							<Sentence text="There is no other member yet. Invite one with `althing federation invite`." />
+							<Sentence text="There are no other members yet. Invite one with `althing federation invite`." />
 						}
 					/>
 				)}
@@ -124,7 +128,11 @@ const COLUMNS: Column<Link>[] = [
 			</details>
 		),
 	},
-	{ title: "Link", value: ({ connected }) => Number(connected), cell: (link) => <LinkState {...link} /> },
+	{
+		title: "Connection",
+		value: ({ connected }) => Number(connected),
+		cell: (link) => <LinkState {...link} />,
+	},
 	{
 		title: "Round trip",
 		numeric: true,
@@ -146,7 +154,7 @@ const COLUMNS: Column<Link>[] = [
 		value: (link) => link.bytesOut,
 		cell: (link) => formatBytes(link.bytesOut),
 	},
-	{ title: "Last heard", secondary: true, cell: (link) => <Time at={link.lastSeenAt} /> },
+	{ title: "Last seen", secondary: true, cell: (link) => <Time at={link.lastSeenAt} /> },
 	{ title: "Release", secondary: true, value: (link) => link.software },
 ];
 
@@ -157,7 +165,7 @@ function LinkState({ connected, upgrade }: Link) {
 			<Status tone="bad">Unreachable</Status>
 			{upgrade && (
 				<div>
-					{upgrade.who === "self" ? "This node" : "It"} needs {upgrade.to} or later.
+					{upgrade.who === "self" ? "This node" : "The peer"} needs {upgrade.to} or later.
 				</div>
 			)}
 		</>

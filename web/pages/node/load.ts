@@ -1,4 +1,4 @@
-/** The node's load while the page is open. Longer histories are for Prometheus. */
+/** Samples the node's load while the page is open. Use Prometheus for longer histories. */
 import type { ResultOf } from "../../rpc/types.ts";
 
 const KEPT_SAMPLES = 300;

@@ -1,4 +1,4 @@
-/** What the operator's pages share. */
+/** Helpers shared by the operator pages. */
 import { formatDuration, MISSING } from "../../format.ts";
 import { href } from "../../frame/route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
@@ -6,7 +6,7 @@ import { useQuery } from "../../rpc/hooks.ts";
 /** Less than a second may be the way there and back. */
 export function formatOffset(aheadMs: number | undefined): string {
 	if (aheadMs === undefined) return MISSING;
-	if (Math.abs(aheadMs) < 1000) return "In step";
+	if (Math.abs(aheadMs) < 1000) return "In sync";
 	return `${formatDuration(Math.abs(aheadMs) / 1000)} ${aheadMs > 0 ? "ahead" : "behind"}`;
 }
 

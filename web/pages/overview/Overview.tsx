@@ -1,4 +1,4 @@
-/** The first page: what waits for somebody, what is under way, and with whom. */
+/** The Overview page: pending requests, active jobs, budgets and members. */
 import { Facts, Loaded, Notice, Page, Section, Stat, Time } from "../../components/index.ts";
 import { counted, formatCount, MISSING } from "../../format.ts";
 import { href } from "../../frame/route.ts";
@@ -22,19 +22,19 @@ export function Overview() {
 		<Page title="Overview">
 			{standing === "member" && inReach < quorum && (
 				<Notice tone="warning">
-					Too few members are in reach for a quorum. Decisions wait until more are back.
+					Too few members are reachable for a quorum. Decisions are paused until more reconnect.
 				</Notice>
 			)}
 			<div class="stats">
 				{may("inbox.list") && <WaitingRequests />}
 				<Stat
-					label="Jobs under way"
+					label="Active jobs"
 					href={href(["jobs"], { view: "under-way" })}
 					value={formatCount(jobs.data?.filter(isUnderWay).length)}
-					detail={jobs.data && `${counted(jobs.data.length, "job")} in all`}
+					detail={jobs.data && `${counted(jobs.data.length, "job")} in total`}
 				/>
 				<Stat
-					label="Members in reach"
+					label="Reachable members"
 					href={href(["peers"])}
 					value={members ? `${inReach} of ${members.length}` : MISSING}
 					detail={members && `the quorum is ${quorum}`}
@@ -57,10 +57,10 @@ function WaitingRequests() {
 	const requests = useQuery("inbox.list", {}, WHEN_ASKED).data?.requests;
 	return (
 		<Stat
-			label="Waiting requests"
+			label="Pending requests"
 			href={href(["requests"])}
 			value={formatCount(requests?.length)}
-			detail="for this organization to decide"
+			detail="awaiting this organization's decision"
 		/>
 	);
 }

@@ -1,4 +1,4 @@
-/** The first few rows of other pages. */
+/** Short excerpts of other pages for the overview. */
 import { type Column, Loaded, Section, Status, Table } from "../../components/index.ts";
 import { href } from "../../frame/route.ts";
 import { type Query, useQuery } from "../../rpc/hooks.ts";
@@ -31,7 +31,7 @@ export function LatestJobs({ jobs }: { readonly jobs: Query<ResultOf<"job.list">
 }
 
 const BUDGET_COLUMNS: Column<Balance>[] = [
-	{ title: "Data set", cell: ({ account }) => <AccountLink name={account} /> },
+	{ title: "Dataset", cell: ({ account }) => <AccountLink name={account} /> },
 	{ title: "Epsilon spent", cell: (balance) => <Spent name={balance.account} of={balance} /> },
 	{ title: "State", cell: (balance) => <StandingOf balance={balance} /> },
 ];
@@ -52,7 +52,7 @@ export function FullestBudgets() {
 						rowKey={({ account }) => account}
 						empty={
 							<>
-								No data set yet. Add one with <code>althing data add</code>.
+								No datasets yet. Add one with <code>althing data add</code>.
 							</>
 						}
 					/>
@@ -67,10 +67,10 @@ type Federation = ResultOf<"federation.show">;
 const MEMBER_COLUMNS: Column<Federation["members"][number]>[] = [
 	{ title: "Organization", value: ({ organization }) => organization },
 	{
-		title: "Link",
+		title: "Connection",
 		cell: ({ self, connected }) => {
 			if (self) return <Status tone="neutral">This node</Status>;
-			return connected ? <Status tone="good">Connected</Status> : <Status tone="bad">Out of reach</Status>;
+			return connected ? <Status tone="good">Connected</Status> : <Status tone="bad">Unreachable</Status>;
 		},
 	},
 ];

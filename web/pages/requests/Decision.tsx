@@ -1,4 +1,4 @@
-/** Approving and refusing, by the methods of the area that a request belongs to. */
+/** Approves or refuses a request through the RPC method for its kind. */
 import { signal } from "@preact/signals";
 import { Confirm, Field } from "../../components/index.ts";
 import { href, navigate } from "../../frame/route.ts";
@@ -22,30 +22,30 @@ export const KINDS: Readonly<Record<Request["kind"], Kind>> = {
 	job: {
 		name: "Job",
 		effect:
-			"This organization takes part. You can stop it later, but what was released cannot be taken back.",
-		reasonHint: "All members can read it.",
+			"This organization will participate. You can stop the job later, but released results cannot be recalled.",
+		reasonHint: "Visible to all members.",
 		approve: (job) => call("job.approve", { job }),
 		refuse: (job, reason) => call("job.reject", { job, reason }),
 	},
 	continuation: {
 		name: "Halted job",
 		effect:
-			"The job continues despite the reason for its halt: a lost sum that somebody may have seen, or more queried keys than the yearly quota.",
-		reasonHint: "The job stops here for good; everywhere, if this organization proposed it.",
+			"The job continues despite the reason it halted: a lost sum that another party may have seen, or more queried keys than the yearly quota allows.",
+		reasonHint: "The job ends permanently on this node, and everywhere if this organization proposed it.",
 		approve: (job) => call("job.continue", { job }),
 		refuse: (job, reason) => call("job.abort", { job, reason }),
 	},
 	charter: {
 		name: "Charter",
 		effect: "It takes effect when enough members have approved.",
-		reasonHint: "It is kept in the audit log. Members learn only that you refused.",
+		reasonHint: "Recorded in the audit log. Other members learn only that you refused.",
 		approve: (requestId) => call("federation.approve", { requestId }),
 		refuse: (requestId, reason) => call("federation.reject", { requestId, reason }),
 	},
 	opening: {
-		name: "Sealed file",
-		effect: "This organization lends its share of the key for these files. That cannot be taken back.",
-		reasonHint: "The organization that asked can read it.",
+		name: "Decryption",
+		effect: "This organization uses its key share to decrypt these files. This cannot be undone.",
+		reasonHint: "Visible to the requesting organization.",
 		approve: (request) => call("opening.approve", { request }),
 		refuse: (request, reason) => call("opening.reject", { request, reason }),
 	},
@@ -57,7 +57,7 @@ export const lastDecision = signal<string | undefined>(undefined);
 export function Decision({ request }: { readonly request: Request }) {
 	const { id, title, askedBy, summary, refusal, spec } = request;
 	const kind = KINDS[request.kind];
-	if (!may("job.approve")) return <span class="muted">A privacy officer decides.</span>;
+	if (!may("job.approve")) return <span class="muted">Only a privacy officer or admin can decide.</span>;
 	function backToList(verb: string): void {
 		lastDecision.value = `${verb}: ${title}`;
 		navigate(href(["requests"]));
@@ -75,7 +75,7 @@ export function Decision({ request }: { readonly request: Request }) {
 				title={`Refuse “${title}”?`}
 				onConfirm={({ reason }) => kind.refuse(id, reason).then(() => backToList("Refused"))}
 			>
-				<Field label="Reason" hint={`${kind.reasonHint} Name no person.`}>
+				<Field label="Reason" hint={`${kind.reasonHint} Do not name individuals.`}>
 					<input name="reason" maxLength={500} required />
 				</Field>
 			</Confirm>

@@ -1,4 +1,4 @@
-/** How a job that waits for approval reads this organization's keys. */
+/** Shows how a job awaiting approval would parse this organization's keys. */
 import { Facts, Loaded, Notice, Section, Table } from "../../components/index.ts";
 import { formatCount } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
@@ -13,7 +13,7 @@ export function KeyReport({ job }: { readonly job: string }) {
 	return (
 		<Section
 			title="How your keys are read"
-			description="Only readable keys can match. This report stays here."
+			description="Only readable keys can match. This report is not sent to other members."
 		>
 			<Loaded query={query}>
 				{() =>
@@ -40,7 +40,7 @@ export function KeyReport({ job }: { readonly job: string }) {
 								}}
 							/>
 							<Table
-								label="Shapes of keys"
+								label="Key formats"
 								rows={shapes}
 								rowKey={(shape) => shapes.indexOf(shape)}
 								pageSize={10}

@@ -1,4 +1,4 @@
-/** One request, with all that is needed to decide. */
+/** The page of one request, with everything needed to decide on it. */
 
 import {
 	Code,
@@ -38,7 +38,7 @@ export function RequestPage({ id }: { readonly id: string }) {
 			description={
 				request && (
 					<>
-						{KINDS[request.kind].name} · asked by <strong>{request.askedBy}</strong>{" "}
+						{KINDS[request.kind].name} · requested by <strong>{request.askedBy}</strong>{" "}
 						{request.askedAt && <Time at={request.askedAt} />}
 					</>
 				)
@@ -47,7 +47,7 @@ export function RequestPage({ id }: { readonly id: string }) {
 			actions={request && <Decision key={`${request.kind} ${request.id}`} request={request} />}
 		>
 			{query.error?.code === "inbox.not_found" ? (
-				<Empty>No such request waits here. It may have been decided or withdrawn.</Empty>
+				<Empty>This request is not pending. It may have been decided or withdrawn.</Empty>
 			) : (
 				<Loaded query={query}>{(shown) => <Grounds request={shown} />}</Loaded>
 			)}
@@ -63,7 +63,7 @@ function Grounds({ request }: { readonly request: Request }) {
 	const { id, kind, refusal, warnings, facts, stated, budget, decisions, spec, disclosure } = request;
 	return (
 		<>
-			{refusal && <Notice tone="bad">It cannot be approved: {refusal}</Notice>}
+			{refusal && <Notice tone="bad">This request cannot be approved: {refusal}</Notice>}
 			{warnings.map((warning) => (
 				<Notice key={warning} tone="warning">
 					{warning}
@@ -72,18 +72,18 @@ function Grounds({ request }: { readonly request: Request }) {
 			<div class="columns">
 				<div class="stack">
 					{disclosure && <Disclosure disclosure={disclosure} />}
-					<Section title="What is asked">
+					<Section title="Request details">
 						<NamedFacts facts={facts} />
 						{spec && (
 							<details>
-								<summary>The job as it was signed</summary>
+								<summary>Signed job specification</summary>
 								<Code>{JSON.stringify(spec, null, "\t")}</Code>
 							</details>
 						)}
 					</Section>
 					{kind === "job" && may("job.approve") && <KeyReport job={id} />}
 					{spec && (
-						<Section title="What the data set is kept for">
+						<Section title="Purpose of the dataset">
 							{stated.length > 0 ? (
 								<NamedFacts facts={stated} />
 							) : (
@@ -109,8 +109,8 @@ function Cost({ epsilonBefore, epsilonAfter, epsilonLimit, delta }: NonNullable<
 	const left = epsilonLimit - epsilonAfter;
 	return (
 		<Section
-			title="What it costs here"
-			description={`Epsilon of the data set’s account, at delta ${formatNumber(delta)}. Rounds that other jobs have yet to run are not in it.`}
+			title="Privacy cost"
+			description={`Epsilon of the dataset’s account, at delta ${formatNumber(delta)}. Excludes rounds that other jobs have yet to run.`}
 		>
 			<Meter
 				label="Spent after this job"
@@ -134,7 +134,7 @@ function Cost({ epsilonBefore, epsilonAfter, epsilonLimit, delta }: NonNullable<
 
 function Decisions({ decisions }: Pick<Request, "decisions">) {
 	return (
-		<Section title="What members decided">
+		<Section title="Members' decisions">
 			<Table
 				label="Decisions"
 				rows={decisions}
@@ -175,10 +175,10 @@ function Utility({ id }: { readonly id: string }) {
 						<Facts
 							facts={{
 								[isAccuracy ? "Accuracy" : "Mean error"]: <strong>{format(forecast.value)}</strong>,
-								[forecast.basis === "public_records" ? "95% band" : "Rough band"]: forecast.band
+								[forecast.basis === "public_records" ? "95% interval" : "Approximate range"]: forecast.band
 									.map(format)
 									.join(" to "),
-								"Rests on": `${forecast.restsOn}, with all ${forecast.participants} members taking part`,
+								"Based on": `${forecast.restsOn}, with all ${forecast.participants} members taking part`,
 							}}
 						/>
 					) : (

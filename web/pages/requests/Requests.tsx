@@ -1,4 +1,4 @@
-/** Everything that waits for a person; `#/requests/ID` is one request. */
+/** The Requests page: everything that needs a person's decision. `#/requests/ID` shows one request. */
 import { useEffect } from "preact/hooks";
 import { type Column, Loaded, Notice, Page, Section, Status, Table, Time } from "../../components/index.ts";
 import { formatWords } from "../../format.ts";
@@ -15,9 +15,9 @@ const OF_MEMBERS: Column<ResultOf<"inbox.list">["requests"][number]>[] = [
 		cell: ({ id, title }) => <a href={href(["requests", id])}>{title}</a>,
 	},
 	{ title: "Kind", value: (one) => KINDS[one.kind].name, secondary: true },
-	{ title: "Asked by", value: (one) => one.askedBy },
-	{ title: "About", value: (one) => one.summary, secondary: true },
-	{ title: "Asked", value: (one) => one.askedAt, cell: (one) => <Time at={one.askedAt} /> },
+	{ title: "Requested by", value: (one) => one.askedBy },
+	{ title: "Summary", value: (one) => one.summary, secondary: true },
+	{ title: "Requested", value: (one) => one.askedAt, cell: (one) => <Time at={one.askedAt} /> },
 ];
 
 const OF_INDIVIDUALS: Column<ResultOf<"request.list">["requests"][number]>[] = [
@@ -28,7 +28,7 @@ const OF_INDIVIDUALS: Column<ResultOf<"request.list">["requests"][number]>[] = [
 	},
 	{ title: "Right", value: (one) => formatWords(one.right) },
 	{ title: "Provision", value: (one) => one.provision, secondary: true },
-	{ title: "Data set", value: (one) => one.dataset, secondary: true },
+	{ title: "Dataset", value: (one) => one.dataset, secondary: true },
 	{
 		title: "Due",
 		value: (one) => one.dueOn,
@@ -54,17 +54,17 @@ function Inbox() {
 		[],
 	);
 	return (
-		<Page title="Requests" description="What waits for this organization’s decision.">
+		<Page title="Requests" description="Requests that need this organization’s decision.">
 			{lastDecision.value && <Notice tone="good">{lastDecision.value}</Notice>}
 			<Section title="From the federation">
 				<Loaded query={inbox}>
 					{({ requests }) => (
 						<Table
-							label="Waiting requests"
+							label="Pending requests"
 							rows={requests}
 							columns={OF_MEMBERS}
 							rowKey={({ id }) => id}
-							empty="Nothing waits. Jobs, queries, changes of the charter and requests to open sealed files appear here."
+							empty="No pending requests. Jobs, queries, charter changes and decryption requests appear here."
 						/>
 					)}
 				</Loaded>
@@ -73,18 +73,18 @@ function Inbox() {
 				title="From individuals"
 				description={
 					<>
-						Entered and closed with <code>althing compliance request</code>.
+						Record and close these with <code>althing compliance request</code>.
 					</>
 				}
 			>
 				<Loaded query={individuals}>
 					{({ requests }) => (
 						<Table
-							label="Requests of individuals"
+							label="Requests from individuals"
 							rows={requests.filter(({ closedOn }) => closedOn === null)}
 							columns={OF_INDIVIDUALS}
 							rowKey={({ reference }) => reference}
-							empty="No request is open."
+							empty="No open requests."
 						/>
 					)}
 				</Loaded>

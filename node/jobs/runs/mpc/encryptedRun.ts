@@ -1,4 +1,7 @@
-/** Encrypted regressions as runs: the submitter and the organization with further columns take turns. */
+/**
+ * Runs a regression under homomorphic encryption between the submitter and the organization that holds the
+ * other columns.
+ */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { resultOf } from "../../../../src/techniques/homomorphic/regression/result.ts";
 import type { EncryptedJob } from "../../../../src/techniques/homomorphic/regression/specification.ts";
@@ -14,7 +17,7 @@ export function encryptedRuns(site: LocalWork): RunKind {
 		if (other === undefined || !from.includes(submitter) || !participants.includes(submitter))
 			throw new AlthingError(
 				"job.missing_participant",
-				"An encrypted regression takes its submitter, which has the labels, and the other organization that data.from names; one of them takes no part in the job.",
+				"An encrypted regression needs both its submitter, which holds the labels, and the other organization in data.from. One of them is not participating in the job.",
 			);
 		const computing = [submitter, other];
 		const parties = [...computing, ...participants.filter((peer) => !computing.includes(peer))];

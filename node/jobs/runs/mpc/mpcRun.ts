@@ -1,4 +1,7 @@
-/** A started computation of several parties on this node, on shares or encrypted: its machine, and what drives it. */
+/**
+ * Runs a multi-party computation on this node, under secret sharing, garbled circuits or homomorphic
+ * encryption.
+ */
 
 import { hashFields, sha256 } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
@@ -129,7 +132,7 @@ class MpcRun extends ChannelRun {
 		const { participants } = this.job;
 		const connected = connectedAmong(participants, this.node);
 		if (connected === participants.length) return undefined;
-		return `${connected} of ${participants.length} participants are connected, and all are needed; it goes on by itself`;
+		return `${connected} of ${participants.length} participants are connected, and all are needed; the job resumes automatically`;
 	}
 
 	wait(): Wait {

@@ -1,4 +1,7 @@
-/** The work that a computation on shares asks this node for: its vectors in a thread of their own, its records, its ledger. */
+/**
+ * Executes the tasks of a multi-party computation: runs the party in a dedicated thread, reads the records
+ * and charges the budget.
+ */
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
@@ -46,7 +49,7 @@ export async function ownShares(
 	if (bytes !== undefined) return bytes;
 	throw new AlthingError(
 		"mpc.lost_state",
-		`this organization's shares ${toHex(hash).slice(0, 12)} are damaged or gone on its disk, and nobody else has them`,
+		`this organization's shares ${toHex(hash).slice(0, 12)} are damaged or missing on disk, and no other node has them`,
 	);
 }
 
@@ -80,7 +83,7 @@ export class MpcWork {
 				// Reads end in any order. A stale attempt would displace the latest one in the thread, and a cheater that
 				// restarts twice in a row could have that charged to this party.
 				if (computation.latest !== session)
-					throw new AlthingError("mpc.interrupted", "the stage has begun again in the meantime");
+					throw new AlthingError("mpc.interrupted", "the stage has restarted");
 				return this.#spoken(job, stage, await run({ kind, stage, session, state } as never), run);
 			}
 			case "turn":

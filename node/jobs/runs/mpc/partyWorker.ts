@@ -1,4 +1,4 @@
-/** The thread that holds one party's vectors in one computation, as long as it lasts. */
+/** The worker thread that holds one party's state for the duration of one computation. */
 
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -87,8 +87,7 @@ function marked(turn: Turn): PartyAnswer {
 
 /** @throws AlthingError `mpc.interrupted` */
 function requirePresent(session: Uint8Array): void {
-	if (!equalBytes(session, present))
-		throw new AlthingError("mpc.interrupted", "the stage has begun again in the meantime");
+	if (!equalBytes(session, present)) throw new AlthingError("mpc.interrupted", "the stage has restarted");
 }
 
 async function answer(task: PartyTask): Promise<PartyAnswer> {

@@ -1,6 +1,6 @@
 /**
- * Runs over records that several organizations have: before anything else these are put in one order, by a private set
- * intersection of their keys. It is on the disk before the run begins, and stays the same whatever happens.
+ * Wraps a run on vertically partitioned data. Private set intersection (PSI) first aligns the organizations'
+ * records. The resulting order is stored before the run starts and never changes.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -50,7 +50,7 @@ function sampled({ spec }: StartedJob, matches = 0): AnswerWarning | false {
 	return (
 		matches > records && {
 			code: "job.records_sampled",
-			message: `The result is from a random sample of ${records} of the ${matches} common records. Raise data.records to use more of them.`,
+			message: `The result uses a random sample of ${records} of the ${matches} records in the intersection. Raise data.records to use more of them.`,
 		}
 	);
 }
@@ -158,7 +158,7 @@ class AlignedRun implements Run {
 		if (brings.length < 2 || brings.length > MAX_COMPARED)
 			throw new AlthingError(
 				"job.invalid",
-				`Records of 2 to ${MAX_COMPARED} organizations can be put in one order, not of ${brings.length}.`,
+				`Record alignment supports 2 to ${MAX_COMPARED} organizations, but this job has ${brings.length}.`,
 			);
 		// Whoever asks has most of the work.
 		const parties = [...brings].sort((a, b) => Number(b === submitter) - Number(a === submitter));
@@ -254,7 +254,7 @@ class AlignedRun implements Run {
 	}
 
 	async #onOutput(output: ManyOutput): Promise<void> {
-		if (output.kind !== "done") await tellOf(output, this.#node, "comparison of keys");
+		if (output.kind !== "done") await tellOf(output, this.#node, "record alignment");
 		else if (this.#run === undefined) await this.#begin();
 	}
 
@@ -262,9 +262,9 @@ class AlignedRun implements Run {
 	async #begin(): Promise<void> {
 		const { log, onEvent, onFailed } = this.#node;
 		const { matches, unreadable } = this.#comparison?.learned ?? {};
-		log.info({ records: matches, unreadable }, "records are in the common order");
+		log.info({ records: matches, unreadable }, "records aligned");
 		await onEvent({ kind: "continues" });
-		const data = { message: `${matches} records are common to all`, records: matches };
+		const data = { message: `the intersection has ${matches} records`, records: matches };
 		await onEvent({ kind: "told", event: { type: "job.aligned", data } });
 		try {
 			const run = await this.#kind.open(this.#job, this.#node);

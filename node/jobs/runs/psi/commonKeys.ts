@@ -1,4 +1,4 @@
-/** A comparison of several organizations' keys on this node: its machine, and what drives it. */
+/** Drives the multi-party PSI protocol on this node, for PSI jobs and for record alignment. */
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";

@@ -1,4 +1,4 @@
-/** A started set intersection of many on this node. */
+/** Runs a multi-party private set intersection (PSI) job on this node. */
 import { join } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
@@ -59,12 +59,12 @@ function comparedIn({ spec, participants, submitter }: StartedJob): {
 	if (compared.length < 2 || compared.length > MAX_COMPARED || recipients.length === 0)
 		throw new AlthingError(
 			"job.invalid",
-			`Records of 2 to ${MAX_COMPARED} organizations can be compared, not of ${compared.length}.`,
+			`PSI supports 2 to ${MAX_COMPARED} organizations, but this job has ${compared.length}.`,
 		);
 	if (results.atLeast !== undefined && !canBeEnough(results.atLeast, compared.length))
 		throw new AlthingError(
 			"job.invalid",
-			`The job asks for records that ${results.atLeast} organizations have, of ${compared.length}: that must be ${ENOUGH}.`,
+			`The job asks for records held by ${results.atLeast} of ${compared.length} organizations, but that number must be ${ENOUGH}.`,
 		);
 	const rank = (peer: PeerId) => (recipients.includes(peer) ? (peer === submitter ? 0 : 1) : 2);
 	return { parties: [...compared].sort((a, b) => rank(a) - rank(b)), recipients };
@@ -148,7 +148,7 @@ class PsiOfManyRun extends ChannelRun {
 		const all = this.#parties.length;
 		const connected = connectedAmong(this.#parties, this.node);
 		if (this.#comparison.done || connected === all) return undefined;
-		return `${connected} of ${all} organizations are connected, and all are needed; it goes on by itself`;
+		return `${connected} of ${all} organizations are connected, and all are needed; the job resumes automatically`;
 	}
 
 	get awaitsAgreement(): boolean {

@@ -1,6 +1,6 @@
 /**
- * What a comparison of keys has on the disk while it is under way: own keys, hashed, and the lists of one exchange with
- * its secret. With them it goes on after a crash. All of it goes when the job ends.
+ * The working files of a PSI job: this organization's hashed keys, and the lists and secret of one exchange.
+ * They let the job resume after a crash, and are deleted when it ends.
  */
 import { mkdir, open, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -187,7 +187,10 @@ export class PsiFiles {
 /** @throws AlthingError `psi.lost_chunk` */
 export function present(chunk: Uint8Array | undefined): Uint8Array {
 	if (chunk !== undefined) return chunk;
-	throw new AlthingError("psi.lost_chunk", "A file of the comparison is damaged; propose the job again.");
+	throw new AlthingError(
+		"psi.lost_chunk",
+		"A working file of this PSI job is damaged. Submit the job again.",
+	);
 }
 
 async function closed(exchange: Promise<Exchange> | undefined): Promise<void> {

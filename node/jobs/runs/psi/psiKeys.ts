@@ -1,4 +1,7 @@
-/** What every comparison of keys asks this node for: own keys on the disk, the list of common ones, and what that costs. */
+/**
+ * Local work shared by all PSI protocols: lists this organization's keys on disk, writes the intersection and
+ * charges the budget.
+ */
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";

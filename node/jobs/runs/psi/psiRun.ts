@@ -1,4 +1,4 @@
-/** A started set intersection on this node: its machine, and what drives it. */
+/** Runs a two-party private set intersection (PSI) job on this node. */
 import { join } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
@@ -93,7 +93,7 @@ function comparedIn({ spec, participants }: StartedJob): readonly [PeerId, PeerI
 	if (first !== undefined && second !== undefined && others.length === 0) return [first, second];
 	throw new AlthingError(
 		"job.invalid",
-		`Records of two organizations are compared, and ${participants.length} take part: name the two under data.from.`,
+		`This protocol compares two organizations, but the job has ${participants.length} participants. Name the two in data.from.`,
 	);
 }
 
@@ -106,7 +106,7 @@ export function requireParticipants(
 	if (missing !== undefined)
 		throw new AlthingError(
 			"job.missing_participant",
-			`The job names ${missing}, which takes no part in it. Propose it again when that organization accepts.`,
+			`The job names ${missing}, which is not a participant. Submit it again once that organization is ready to accept.`,
 			{ missing },
 		);
 }
@@ -214,7 +214,7 @@ class PsiRun extends ChannelRun {
 		const { network } = this.node;
 		const isLinked = network.peers().some(({ peer, connected }) => peer === this.#setting.other && connected);
 		if (this.#machine.done || isLinked) return undefined;
-		return "the other organization is not connected; it goes on by itself";
+		return "the other organization is not connected; the job resumes automatically";
 	}
 
 	get awaitsAgreement(): boolean {

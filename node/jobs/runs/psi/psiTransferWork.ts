@@ -1,6 +1,6 @@
 /**
- * The work that a set intersection by oblivious transfer asks this node for. What an exchange knows of keys is in memory,
- * shared with the worker threads; after a crash there is a new one.
+ * Executes the tasks of PSI by oblivious transfer. An exchange lives in memory shared with the worker
+ * threads, so a crash starts a new one.
  */
 
 import { randomBytes } from "../../../../crypto/primitives/random.ts";

@@ -1,4 +1,6 @@
-/** The work that a set intersection by multiplied points asks this node for: worker threads blind keys, and tags are kept on the disk. */
+/**
+ * Executes the tasks of Diffie-Hellman PSI. Worker threads blind the keys, and the tags are stored on disk.
+ */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { leafHash, merkleTree } from "../../../../crypto/primitives/merkle.ts";
 import { EQUAL_LOGARITHMS_PROOF_BYTES } from "../../../../crypto/proofs/equalLogarithms.ts";

@@ -1,6 +1,7 @@
 /**
- * A small list against a large one that is encoded once: its owner multiplies its keys by a secret that it keeps, and whoever
- * asks has what comes of them on its disk from the first job on. Later jobs send its own, few keys there and back alone.
+ * Unbalanced PSI against a published set. The owner encodes its large list once under a long-lived secret,
+ * and the querier caches the result during the first job. Later jobs exchange only the querier's blinded
+ * keys.
  */
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -103,7 +104,7 @@ export class PublishedWork {
 					tags: present(await (await files.exchange).lists.answers.read(task.chunk)),
 				};
 			default:
-				throw new Error(`Who publishes a list is asked for no ${task.kind}.`);
+				throw new Error(`The publisher of a list has no ${task.kind} task.`);
 		}
 	}
 
@@ -147,7 +148,7 @@ export class PublishedWork {
 				return this.#keys.learn(job, setting, await this.#atSite(job, "match", lists));
 			}
 			default:
-				throw new Error(`Who asks is asked for no ${task.kind}.`);
+				throw new Error(`The querier of a published list has no ${task.kind} task.`);
 		}
 	}
 

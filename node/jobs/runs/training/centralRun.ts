@@ -1,6 +1,6 @@
 /**
- * A started job of one organization by itself: round after round on its own records. No protocol: what a round
- * released is written down, and its charge before that, so that a restart repeats nothing that anybody saw.
+ * Runs single-organization training with central differential privacy. Each round's charge is durable before
+ * its result is recorded, so a restart never repeats a round that was released.
  */
 import { encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -74,7 +74,7 @@ class AloneRun implements Run {
 		if (state !== undefined) return new AloneRun(job, node, work, site, last, state);
 		throw new AlthingError(
 			"training.lost_state",
-			`the model after round ${last.round + 1} is gone from this node's disk, and no other node has it: restore a backup, or submit the job again`,
+			`the model after round ${last.round + 1} is missing on disk, and no other node has it. Restore a backup, or submit the job again`,
 			{ round: last.round },
 		);
 	}

@@ -1,4 +1,4 @@
-/** A started job without a coordinator on this node: its neighbours, its machine, and what drives it. */
+/** Runs decentralized (gossip) training on this node. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields, sha256 } from "../../../../crypto/primitives/hash.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
@@ -143,7 +143,7 @@ class GossipRun extends ChannelRun<GossipPlan> {
 				await onEvent({ kind: "told", event: skippedEvent(output) });
 				return;
 			case "isolated":
-				await onEvent({ kind: "waits", reason: "no neighbour is in reach; it goes on by itself" });
+				await onEvent({ kind: "waits", reason: "no neighbor is reachable; the job resumes automatically" });
 				return;
 			case "withdrawn":
 				await onEvent({ kind: "told", event: withdrawnEvent(output) });
@@ -187,11 +187,11 @@ class GossipRun extends ChannelRun<GossipPlan> {
 }
 
 function skippedEvent({ from, to }: Extract<GossipOutput, { kind: "skipped" }>): JobEventData {
-	const message = `most neighbours are at round ${to + 1}: rounds ${from + 1} to ${to} are left out`;
+	const message = `most neighbors are at round ${to + 1}, so this node skips rounds ${from + 1} to ${to}`;
 	return { type: "job.skipped", data: { message, from, to } };
 }
 
 function withdrawnEvent({ round, code, reason }: Extract<GossipOutput, { kind: "withdrawn" }>): JobEventData {
-	const message = `we release no model in round ${round + 1}: ${reason}`;
+	const message = `this node releases no model in round ${round + 1}: ${reason}`;
 	return { type: "job.withdrawn", data: { message, round, code, reason } };
 }

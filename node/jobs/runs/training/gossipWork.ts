@@ -1,4 +1,4 @@
-/** The work that a job without a coordinator asks this node for. */
+/** Executes the tasks of gossip training: local training, budget charges and mixing. */
 import {
 	type GossipTask,
 	type GossipTaskResult,

@@ -1,4 +1,4 @@
-/** A started training whose sites share their updates, on this node: its machine, and what drives it. */
+/** Runs federated training under MPC on this node: participants secret-share their updates. */
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
@@ -43,9 +43,9 @@ import { SharedTrainingWork } from "./sharedTrainingWork.ts";
 
 const NAME = "training_on_shares";
 const WHY_GONE: Readonly<Record<Gone["why"], string>> = {
-	cheated: "broke the protocol",
+	cheated: "violated the protocol",
 	restarted: "restarted too often",
-	left: "cannot go on",
+	left: "cannot continue",
 };
 
 export function sharedTrainingRuns(site: LocalWork): RunKind {
@@ -273,7 +273,7 @@ function planIfPossible(plan: SharedPlan, gone: Parameters<typeof withoutSites>[
 }
 
 function begunAgain(): AlthingError {
-	return new AlthingError("mpc.interrupted", "the round begins again");
+	return new AlthingError("mpc.interrupted", "the round has restarted");
 }
 
 /** For whoever follows the job. */
@@ -285,8 +285,8 @@ function failedEvent(
 	const reason =
 		gone === undefined
 			? "the computation failed"
-			: `${organization} ${WHY_GONE[gone.why]}: it is out of the job`;
-	const message = `round ${round + 1} begins again: ${reason}`;
+			: `${organization} ${WHY_GONE[gone.why]} and is excluded from the job`;
+	const message = `round ${round + 1} restarts: ${reason}`;
 	return {
 		type: "job.retry",
 		data: { message, round, reason, ...(gone === undefined ? {} : { peer: gone.peer }) },

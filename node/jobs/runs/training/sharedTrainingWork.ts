@@ -1,4 +1,7 @@
-/** The work that a training on shares asks this node for: its vectors in a thread of their own, its records, its ledger. */
+/**
+ * Executes the tasks of training under MPC: runs the party in a dedicated thread, trains locally and charges
+ * the budget.
+ */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import {
 	type MpcTaskResult,

@@ -1,4 +1,4 @@
-/** What rounds of certified sums tell whoever follows the job: for people they count from 1. */
+/** Turns the training protocol's outputs into job events. Messages count rounds from 1. */
 import type { Charter } from "../../../../protocols/federation/index.ts";
 import type { TrainingOutput } from "../../../../protocols/training/index.ts";
 import { type JobEventData, organizationOf } from "../jobEvents.ts";
@@ -18,7 +18,7 @@ export function trainingEvent(
 			const { iteration: term, coordinator } = output;
 			const name = organizationOf(charter, coordinator);
 			const certified = term > 0;
-			const message = certified ? `${name}, next in line, takes over as coordinator` : `${name} coordinates`;
+			const message = certified ? `${name} takes over as coordinator` : `${name} is the coordinator`;
 			return {
 				type: "job.coordinator",
 				data: { message, round: output.round, term, coordinator, certified },
@@ -39,12 +39,12 @@ export function trainingEvent(
 			const { round, reason } = output;
 			return {
 				type: "job.waits",
-				data: { message: `${named(round)} waits for people: ${reason}`, round, reason },
+				data: { message: `${named(round)} is waiting for consent: ${reason}`, round, reason },
 			};
 		}
 		case "withdrawn": {
 			const { round, code, reason } = output;
-			const message = `we do not contribute to ${named(round)}: ${reason}`;
+			const message = `this node does not contribute to ${named(round)}: ${reason}`;
 			return { type: "job.withdrawn", data: { message, round, code, reason } };
 		}
 		default:

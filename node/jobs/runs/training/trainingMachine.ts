@@ -1,3 +1,4 @@
+/** Configures the training protocol's state machine for a started job. */
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { inOrderOfJoining } from "../../../../protocols/agreement/index.ts";
 import { type Charter, charterHash, corruptionOf } from "../../../../protocols/federation/index.ts";

@@ -1,4 +1,4 @@
-/** A started job whose rounds are certified sums of all participants' vectors, under a coordinator. */
+/** Runs a job whose rounds use secure aggregation and BFT consensus (protocols/training). */
 import type { ByteParts } from "../../../../crypto/encoding/byteParts.ts";
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../../../crypto/encoding/releaseMemory.ts";
@@ -180,7 +180,7 @@ class TrainingRun implements Run {
 		const corruption = Math.min(corruptionOf(charter), participants.length);
 		const needed = Math.max(quorum({ members: participants, corruption }), participation.minimumSurvivors);
 		if (connected >= needed) return undefined;
-		return `${connected} of ${participants.length} participants are connected, ${needed} are needed; it goes on by itself`;
+		return `${connected} of ${participants.length} participants are connected, and ${needed} are needed; the job resumes automatically`;
 	}
 
 	held(hash: string): Uint8Array | undefined {
@@ -209,7 +209,7 @@ class TrainingRun implements Run {
 	}
 
 	async stop(): Promise<void> {
-		this.#stopping.abort(new AlthingError("job.stopped", "the job stops here"));
+		this.#stopping.abort(new AlthingError("job.stopped", "the job has stopped on this node"));
 		await this.#channel.stop();
 		// The next run makes it again; but a first round that came to nothing left it as its result.
 		if (this.#machine.lastRound !== undefined || !this.#machine.isDecided(0)) await this.#forgetInitial();
@@ -241,7 +241,7 @@ class TrainingRun implements Run {
 		if (bytes !== undefined) return { state: bytes, ownsState: true };
 		throw new AlthingError(
 			"training.lost_state",
-			"the common model is damaged or gone on this node's disk; resume the job, and it comes from the next participant in reach",
+			"the global model is damaged or missing on disk. Resume the job to fetch it from another participant",
 		);
 	}
 
@@ -294,9 +294,10 @@ class TrainingRun implements Run {
 			const occasion = { jobId: this.#started.jobId, round };
 			const beacon = await beacons?.draw(occasion, key, this.#stopping.signal);
 			if (beacon !== undefined) return { kind: "drawn", beacon };
-			throw new AlthingError("keys.none", "there is no federation whose key could give a beacon");
+			throw new AlthingError("keys.none", "a beacon requires a federation key, and this node has none");
 		} catch (error) {
-			if (!this.#stopping.signal.aborted) log.warn({ err: error, round }, "the round has no beacon");
+			if (!this.#stopping.signal.aborted)
+				log.warn({ err: error, round }, "could not draw the round's beacon");
 			throw error;
 		}
 	}
@@ -329,18 +330,18 @@ class TrainingRun implements Run {
 				return;
 			}
 			case "waits": {
-				const reason = `${output.reason}; if you agree that it goes on: althing job continue`;
+				const reason = `${output.reason}. To continue anyway, run \`althing job continue\``;
 				await onEvent({ kind: "waits", reason });
 				return;
 			}
 			case "lost": {
-				const reason = `the model after round ${output.round + 1} is damaged or gone on this node's disk: it comes from the next participant in reach`;
+				const reason = `the model after round ${output.round + 1} is damaged or missing on disk; this node will fetch it from another participant`;
 				log.warn(reason);
 				await onEvent({ kind: "waits", reason });
 				return;
 			}
 			case "recovered":
-				log.info("the model that this node's disk had lost is here again");
+				log.info("recovered the missing model from another participant");
 				await this.#restored(output.content);
 				return;
 			case "withdrawn":
@@ -351,7 +352,7 @@ class TrainingRun implements Run {
 				return;
 			case "state_wanted":
 				this.#give(output).catch((error: unknown) =>
-					log.debug({ err: error, peer: output.to }, "a state was not given"),
+					log.debug({ err: error, peer: output.to }, "could not send the global state"),
 				);
 				return;
 			case "obsolete":

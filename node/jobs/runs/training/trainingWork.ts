@@ -1,4 +1,4 @@
-/** The work that rounds of certified sums ask this node for, and what it keeps between them. */
+/** Executes the training protocol's tasks, and holds the state that carries over between rounds. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { aggregateInPieces } from "../../../../protocols/aggregation/index.ts";
 import { runPiece, type VectorPiece } from "../../../../protocols/aggregation/tasks/pieces.ts";
@@ -167,7 +167,7 @@ export class TrainingWork {
 		if (prepared?.version !== version) {
 			throw new AlthingError(
 				"training.not_prepared",
-				`there is no contribution from version ${version} here any more; the next one is on its way`,
+				`the update prepared from model version ${version} is no longer available; a new one is being computed`,
 			);
 		}
 		// The final evaluation is never stale, and has its noise already.

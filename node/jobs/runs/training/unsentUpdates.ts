@@ -1,7 +1,7 @@
 /**
- * Error feedback between rounds: what this site did not send of its updates, for its next one. Kept in
- * memory alone and only for the round it is for: it tells about records, and after a restart, or rounds
- * that others certified without this node, nothing is added, which costs some compensation and is safe.
+ * Error feedback: carries the part of an update that was not sent into the next round. The residual depends
+ * on the records, so it stays in memory and is valid for one round only. After a restart or a missed round it
+ * is dropped, which is safe and costs only some accuracy.
  */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";

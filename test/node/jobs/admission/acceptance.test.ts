@@ -18,7 +18,7 @@ describe("an organization's answer to a proposed job", () => {
 		expect(await judge({ messageBytes: 1000 })).toMatchObject({
 			decision: "refuse",
 			code: "job.message_too_large",
-			reason: expect.stringMatching(/has \S+ MiB, and this organization takes messages of 0.1 MiB/),
+			reason: expect.stringMatching(/messages of \S+ MiB, but this organization accepts at most 0.1 MiB/),
 		});
 	});
 
@@ -49,7 +49,7 @@ describe("an organization's answer to a proposed job", () => {
 		expect(await judge({ ...asked, exactResults: 2 })).toMatchObject({
 			decision: "refuse",
 			code: "policy.exact_results",
-			reason: expect.stringMatching(/2 jobs with exact results within a year, our policy allows 2/),
+			reason: expect.stringMatching(/2 jobs with exact results within a year, and our policy allows 2/),
 		});
 		expect(await judge({ ...asked, spec: spec(), exactResults: 2 })).toEqual({ decision: "accept" });
 	});
@@ -130,7 +130,11 @@ describe("an organization's answer to a proposed job", () => {
 	});
 
 	it.each([
-		["epsilon above the charter's floor", { spec: spec({ privacy: { epsilon: 9 } }) }, /above the allowed 8/],
+		[
+			"epsilon above the charter's floor",
+			{ spec: spec({ privacy: { epsilon: 9 } }) },
+			/exceeds the maximum of 8/,
+		],
 		[
 			"no privacy where it is required",
 			{ spec: { ...spec(), privacy: { mechanism: "none" as const } } },
@@ -144,7 +148,7 @@ describe("an organization's answer to a proposed job", () => {
 		[
 			"fewer survivors than the charter asks for",
 			{ spec: spec({ aggregation: { minimumSurvivors: 3 } }) },
-			/the charter asks for 4/,
+			/the charter requires 4/,
 		],
 		[
 			"more survivors than members",
@@ -158,8 +162,12 @@ describe("an organization's answer to a proposed job", () => {
 			{ policy: { techniques: [] } },
 			/does not allow federated_learning/,
 		],
-		["a data set we do not lend", { policy: { dataSets: [] } }, /does not lend/],
-		["a model too large", { policy: { maximumParameters: 100 } }, /650 parameters, our policy allows 100/],
+		["a data set we do not lend", { policy: { dataSets: [] } }, /does not allow jobs on dataset/],
+		[
+			"a model too large",
+			{ policy: { maximumParameters: 100 } },
+			/650 parameters, but our policy allows 100/,
+		],
 		[
 			"more memory than we give a job",
 			{
@@ -169,17 +177,17 @@ describe("an organization's answer to a proposed job", () => {
 				},
 				policy: { maximumMemoryMiB: 10 },
 			},
-			/would take [1-9]\d MiB of memory here, our policy allows 10 \(policy.maximumMemoryMiB\)/,
+			/needs [1-9]\d MiB of memory on this node, but our policy allows 10 \(policy.maximumMemoryMiB\)/,
 		],
-		["a data set we do not have", { rows: undefined }, /no data set named/],
+		["a data set we do not have", { rows: undefined }, /no dataset named/],
 		["another description of our records", { classes: ["0", "1"] }, /with a different schema/],
 		[
 			"fewer records than the charter asks for",
 			{ rules: { dataRequirements: { minimumRecords: 1000 } } },
-			/asks for 1000 records/,
+			/requires 1000 records/,
 		],
 		["a public batch smaller than our own sample", { rows: 2000 }, /samples more than/],
-		["a budget that does not cover it", { limit: 1 }, /limit is epsilon 1/],
+		["a budget that does not cover it", { limit: 1 }, /left of 1 at delta/],
 	])("is no for %s, with the reason", async (_, overrides, reason) => {
 		const answer = await judge(overrides);
 		expect(answer.decision).toBe("refuse");
@@ -315,12 +323,10 @@ describe("a budget that is in the way of a job", () => {
 		);
 		const limited = ledgerWith({ type: "analyst", account: dataset, analyst: submitter, epsilonLimit: 0.5 });
 		expect(refusal(limited)?.reason).toMatch(
-			/^its submitter may spend epsilon 0.5 of .* data set patients, and 0 is/,
+			/^its submitter may spend epsilon 0.5 of .* dataset patients, and 0 is/,
 		);
 		const poor = ledgerWith({ type: "limits", account: "clinic", epsilonLimit: 0.1, deltaLimit: 1e-5 });
-		expect(refusal(poor)?.reason).toMatch(
-			/account clinic, whose limit is epsilon 0.1 .*: epsilon 0.1 is left$/,
-		);
+		expect(refusal(poor)?.reason).toMatch(/account clinic, which has epsilon 0.1 left of 0.1 at delta/);
 	});
 
 	it("is told of a planned account too, and leaves it as it was", () => {

@@ -54,7 +54,7 @@ it("answers up to the quota, and halts at the next key under any name of the dat
 it("gives the last keys to one of two concurrent jobs", async () => {
 	const jobs = [await run("a"), await run("b")];
 	const outcomes = await Promise.all(jobs.map(({ ask }) => ask(list(60))));
-	expect(outcomes).toEqual(["answered", expect.stringContaining("queries 60 keys")]);
+	expect(outcomes).toEqual(["answered", expect.stringContaining("querying 60 keys")]);
 });
 
 it("counts a resumed list once and a new list again after a restart, for 365 days", async () => {

@@ -54,7 +54,7 @@ it.each(CASES)(
 		});
 		const { id: job } = await nodes.submit(file(protocol));
 		await waiting();
-		expect((await ended(registry, job, "waiting")).reason).toMatch(/queries (between )?200 /);
+		expect((await ended(registry, job, "waiting")).reason).toMatch(/querying (between )?200 /);
 		expect((await asker.jobs.show({ job })).answer).toBeUndefined();
 		await registry.jobs.continue({ job });
 		expect((await ended(asker, job)).answer).toMatchObject({ matches: 17 });
