@@ -115,8 +115,8 @@ function mapped<Value, Result>(
 	return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value)]));
 }
 
+/** Yields a command and its subcommands under each of their names, so a released name may become an alias. */
 function* commandsOf(command: Command, above: readonly string[]): Generator<[string, CommandSurface]> {
-	const path = [...above, command.name()];
 	const options = command.options.map((option): [string, OptionSurface] => [
 		option.long ?? option.flags,
 		{
@@ -127,11 +127,13 @@ function* commandsOf(command: Command, above: readonly string[]): Generator<[str
 		},
 	]);
 	const given = command.registeredArguments.map(({ required, variadic }) => ({ required, variadic }));
-	yield [
-		path.join(" "),
-		{ aliases: command.aliases(), arguments: given, options: Object.fromEntries(options) },
-	];
-	for (const child of command.commands) yield* commandsOf(child, path);
+	const names = [command.name(), ...command.aliases()];
+	for (const name of names) {
+		const path = [...above, name];
+		const aliases = names.filter((other) => other !== name);
+		yield [path.join(" "), { aliases, arguments: given, options: Object.fromEntries(options) }];
+		for (const child of command.commands) yield* commandsOf(child, path);
+	}
 }
 
 const TOLD = new Set(["$schema", "description", "default", "title"]);

@@ -1,8 +1,8 @@
 /**
- * The `althing` command line: a client of the admin RPC.
+ * The `althing` command line, a client of the admin RPC.
  *
- * Commands are declared in `commands/*.ts`; whatever is slow to load (YAML, keystore,
- * daemon) is imported by the one command that needs it.
+ * Commands are declared in `commands/*.ts`. Modules that are slow to load (YAML, keystore, daemon) are
+ * imported only by the commands that need them.
  */
 
 import { Command, CommanderError } from "commander";
@@ -17,7 +17,7 @@ import { registerCompletion } from "./commands/completion.ts";
 import { registerCompliance } from "./commands/compliance.ts";
 import { registerDashboard } from "./commands/dashboard.ts";
 import { registerData } from "./commands/data.ts";
-import { registerOpening } from "./commands/decryption.ts";
+import { registerDecryption } from "./commands/decryption.ts";
 import { registerFederation } from "./commands/federation.ts";
 import { registerInbox } from "./commands/inbox.ts";
 import { registerJob } from "./commands/job.ts";
@@ -38,24 +38,24 @@ import { exitCodeOf, exitCodes } from "./common/exitCodes.ts";
 import { createOutput } from "./common/output.ts";
 import { type Bind, createSession, type GlobalOptions } from "./common/session.ts";
 
-/** The testnet is no part of a node: who calls the command line has it. */
+/** The testnet is not part of the node, so the caller of `main` supplies it. */
 const noTestnet: LaunchTestnet = async () => {
 	throw new AlthingError(
 		"usage.no_testnet",
-		"The testnet is started by the package's own command, althing testnet.",
+		"The testnet is available only through the package's own command, althing testnet.",
 	);
 };
 
 /** The whole command tree. `bind` connects a command to its handler. */
 export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Command {
 	const program = new Command("althing")
-		.description("Peer-to-peer federated learning: one node for each organization, no central server")
+		.description("Peer-to-peer federated learning with one node per organization and no central server")
 		.version(VERSION)
-		.option("--data-dir <directory>", "the node's data directory (ALTHING_DATA_DIR; default ~/.althing)")
-		.option("--socket <path>", "the node's admin socket (ALTHING_SOCKET; default in the data directory)")
-		.option("--url <url>", "reach the node over HTTPS, or HTTP on this machine (ALTHING_URL)")
-		.option("--token-file <file>", "access token (ALTHING_TOKEN_FILE; default in the data directory)")
-		.option("--json", "print JSON; errors as problem documents on stdout")
+		.option("--data-dir <directory>", "the node's data directory (ALTHING_DATA_DIR; default: ~/.althing)")
+		.option("--socket <path>", "the node's admin socket (ALTHING_SOCKET; default: in the data directory)")
+		.option("--url <url>", "connect over HTTPS, or over HTTP on this machine (ALTHING_URL)")
+		.option("--token-file <file>", "access token file (ALTHING_TOKEN_FILE; default: in the data directory)")
+		.option("--json", "print JSON, with errors as problem documents on stdout")
 		.addHelpText(
 			"after",
 			"\nExit codes: 0 done, 1 failed, 2 usage, 3 not running, 4 not permitted, 5 not found,\n6 refused by policy or budget, 7 timed out, 130 interrupted.",
@@ -69,7 +69,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerModel(program, bind);
 	registerMlflow(program, bind);
 	registerTrainer(program, bind);
-	registerOpening(program, bind);
+	registerDecryption(program, bind);
 	registerInbox(program, bind);
 	registerBudget(program, bind);
 	registerQuery(program, bind);
@@ -80,7 +80,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerAlert(program, bind);
 	registerAnalyze(program, bind);
 	registerTune(program, bind);
-	const audit = program.command("audit").description("the audit log: read it, and prove it to others");
+	const audit = program.command("audit").description("read, export and verify the audit log");
 	registerAuditLog(audit, bind);
 	registerAuditProofs(audit, bind);
 	registerToken(program, bind);
@@ -106,7 +106,7 @@ export async function main(args: readonly string[], testnet?: LaunchTestnet): Pr
 		command.showSuggestionAfterError(true);
 	}
 	process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-		// `althing job ls | head` closes the pipe early; that is no failure of ours.
+		// `althing job ls | head` closes the pipe early, which is not an error.
 		if (error.code === "EPIPE") process.exit(exitCodes.ok);
 	});
 	try {
@@ -130,7 +130,9 @@ function usageError(error: CommanderError, program: Command, args: readonly stri
 			reason: error.code,
 		});
 	}
-	const group = program.commands.find((command) => args.includes(command.name())) ?? program;
+	const isTyped = (command: Command) =>
+		[command.name(), ...command.aliases()].some((name) => args.includes(name));
+	const group = program.commands.find(isTyped) ?? program;
 	const names = group.commands.map((command) => command.name()).join(", ");
 	const typed = group === program ? "althing" : `althing ${group.name()}`;
 	return new AlthingError("usage.incomplete", `${typed} needs a command: ${names}. See ${typed} --help.`, {});

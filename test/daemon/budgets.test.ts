@@ -68,7 +68,10 @@ describe("the ledgers of nodes", () => {
 		const prove = ["--data-dir", node.directory, "budget", "prove", SET, "--show", job, "--output", file];
 		expect(await runCli(prove)).toMatchObject({ code: 0, stderr: "" });
 		const { code, stdout } = await runCli(["budget", "verify", file]);
-		expect({ code, stdout }).toMatchObject({ code: 0, stdout: expect.stringContaining("The proof holds") });
+		expect({ code, stdout }).toMatchObject({
+			code: 0,
+			stdout: expect.stringContaining("The proof is valid"),
+		});
 		expect(stdout.match(/ train /g)).toHaveLength(2);
 		expect(stdout.match(/ hidden$/gm)).toHaveLength(2);
 	});

@@ -221,9 +221,9 @@ describe("the federation's key", () => {
 	it("opens a sealed model when another organization agrees", { timeout: TEST_MS }, async () => {
 		const [sealer, asker, other] = fleet.nodes as [FleetNode, FleetNode, FleetNode];
 		const sealed = join(sealer.directory, "model.sealed");
-		await json(sealer, "model", "seal", job, "--output", sealed, "--note", "for the review");
+		await json(sealer, "model", "encrypt", job, "--output", sealed, "--note", "for the review");
 		const directory = join(asker.directory, "opened");
-		const early = await althing(asker, "model", "open", sealed, "--output", directory, "--timeout", "0.1");
+		const early = await althing(asker, "model", "decrypt", sealed, "--output", directory, "--timeout", "0.1");
 		expect(early.code).toBe(7);
 		expect(early.stderr).toMatch(/of 2 organizations have agreed so far/);
 		const request = await other.until("the request", async () => {
@@ -233,9 +233,9 @@ describe("the federation's key", () => {
 		expect(request).toMatchObject({ organization: asker.organization, note: "for the review" });
 		const [shown = ""] = /^[0-9a-f]{8,}/m.exec((await althing(other, "opening", "ls")).stdout) ?? [];
 		const { stdout } = await althing(other, "inbox", shown);
-		expect(stdout).toMatch(/for the review.*althing opening approve/s);
-		await json(other, "opening", "approve", request.id.slice(0, 12));
-		const { files } = await json(asker, "model", "open", sealed, "--output", directory);
+		expect(stdout).toMatch(/for the review.*althing decryption approve/s);
+		await json(other, "decryption", "approve", request.id.slice(0, 12));
+		const { files } = await json(asker, "model", "decrypt", sealed, "--output", directory);
 		expect(files.map(({ path }: { path: string }) => path)).toContain(join(directory, "model.onnx"));
 		expect(importOnnx(await readFile(join(directory, "model.onnx")))).toBeDefined();
 		const { uses } = await other.call("opening.log", {});

@@ -59,7 +59,7 @@ describe("a federation's key", () => {
 		const isRenewed = ({ epoch }: Key) => epoch > before;
 		// Three of five are no quorum.
 		await Promise.all([fleet.node(3).kill(), fleet.node(4).kill()]);
-		expect((await keys(asker, "refresh")).stdout).toContain("being renewed");
+		expect((await keys(asker, "refresh")).stdout).toContain("will be renewed");
 		await asker.kill();
 		await asker.start();
 		expect((await asker.call("keys.show", {})).renewal).toMatchObject({ reason: "requested" });
@@ -101,7 +101,7 @@ describe("a federation's key", () => {
 		expect((await keys(approver, "approve", loser.organization)).stdout).toContain("Approved");
 		const [key] = await untilKey("its share", () => true, [loser]);
 		expect(key).toMatchObject({ threshold: 2, publicKeys });
-		expect((await keys(loser, "recover")).stdout).toContain("nothing is to be recovered");
+		expect((await keys(loser, "recover")).stdout).toContain("nothing to recover");
 		const { entries } = await approver.call("audit.entries", { from: 0, limit: 100, types: ["key.repair"] });
 		expect(entries.slice(-2)).toMatchObject([
 			{ facts: { step: "requested", epoch: key?.epoch } },

@@ -1,4 +1,7 @@
-/** What `althing analyze` and `althing tune target` do: sweep, write the files, print the result. */
+/**
+ * Implements `althing analyze` and `althing tune target`: runs a hyperparameter sweep, writes its files and
+ * prints the result.
+ */
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
@@ -60,7 +63,7 @@ export async function benchmark(out: Output, paths: string[], options: SearchOpt
 	if (paths.length > SERIES.length)
 		throw new AlthingError(
 			"usage.invalid",
-			`A benchmark compares up to ${SERIES.length} jobs: make several.`,
+			`A benchmark compares up to ${SERIES.length} jobs. Split them across several benchmarks.`,
 		);
 	const study = await readStudy(out, paths, options, levelsIn(options));
 	const curves: (Curve & { job: string })[] = [];
@@ -110,7 +113,7 @@ function folderOf({ files }: Study, { out }: StudyOptions): string {
 	return out ?? `${files[0]!.job.name}-analysis`;
 }
 
-/** Lends `analysis` a sweep of each of the study's jobs. */
+/** Runs `analysis` with one sweep per job of the study, then stops the trial pool. */
 async function sweeping<Found>(
 	out: Output,
 	study: Study,
@@ -136,7 +139,9 @@ async function sweeping<Found>(
 	});
 	// No signal needs a handler: a trial is in the log as soon as it is over.
 	out.note(printable(`Training on ${sourceText(conditions)}. No budget is spent.`));
-	out.note(printable(`Finished trials are kept in ${folder}: after Ctrl-C, the same command goes on.`));
+	out.note(
+		printable(`Finished trials are saved in ${folder}. After Ctrl-C, run the same command to resume.`),
+	);
 	try {
 		return await analysis(sweeps);
 	} finally {
@@ -144,7 +149,10 @@ async function sweeping<Found>(
 	}
 }
 
-/** @param stem path of the files, without their endings */
+/**
+ * Writes a report in every format and prints its summary.
+ * @param stem path of the files, without an extension
+ */
 function publish(out: Output, stem: string, found: object, report: Report, yaml?: string): void {
 	const { conditions, findings, tables } = report;
 	const result = { conditions, caveats: caveatsOf(conditions), ...found };

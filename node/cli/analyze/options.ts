@@ -1,4 +1,7 @@
-/** The options of `althing analyze` and `althing tune target`. Every command loads this file: it has to stay light. */
+/**
+ * Options of `althing analyze` and `althing tune target`. Every command loads this file, so keep its imports
+ * light.
+ */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Domain } from "../../../src/analysis/sweeps/space.ts";
 import type { Effort, Score } from "../../../src/analysis/sweeps/sweep.ts";
@@ -41,58 +44,80 @@ export function withSearchOptions(
 }
 
 export function withSensitivityOptions(command: Command): Command {
-	const samples = "trials; four times as many halve the intervals";
+	const samples = "number of trials; four times as many halve the confidence intervals";
 	return withStudy(withLevels(command, "0.5..8").option("--samples <n>", samples, between(10, 8192), 400));
 }
 
 export function withTargetOptions(command: Command): Command {
 	command
-		.option("--epsilon <x>", "to spend; with --accuracy, at most (default: the job's)", parsePositive)
-		.option("--accuracy <y>", "find the least epsilon at which the score reaches this: 0.9", parseShare);
+		.option(
+			"--epsilon <x>",
+			"epsilon to spend, or its upper limit with --accuracy (default: the job's)",
+			parsePositive,
+		)
+		.option("--accuracy <y>", "find the smallest epsilon that reaches this score, e.g. 0.9", parseShare);
 	return withStudy(withEffort(command, { candidates: 27, seeds: 10 }));
 }
 
 function withLevels(command: Command, epsilon: string): Command {
 	return command
-		.addOption(values("--epsilon", "levels of privacy").default(parseDomain(epsilon), epsilon))
-		.addOption(values("--noise", "noise multipliers instead; epsilon follows").conflicts("epsilon"));
+		.addOption(values("--epsilon", "epsilon values to evaluate").default(parseDomain(epsilon), epsilon))
+		.addOption(
+			values("--noise", "noise multipliers to evaluate, instead of epsilon values").conflicts("epsilon"),
+		);
 }
 
 function withEffort(command: Command, { candidates, seeds }: Effort): Command {
 	return command
-		.option("--candidates <n>", "settings drawn from ranges, at each level", between(1, 1000), candidates)
-		.option("--seeds <n>", "fresh seeds behind each reported figure", between(2, 1000), seeds)
-		.option("--group <column>", "also measure the gap between the groups of this column");
+		.option(
+			"--candidates <n>",
+			"settings to sample from the ranges at each privacy level",
+			between(1, 1000),
+			candidates,
+		)
+		.option("--seeds <n>", "independent runs behind each reported metric", between(2, 1000), seeds)
+		.option("--group <column>", "also measure the fairness gap between this column's groups");
 }
 
 function withStudy(command: Command): Command {
 	const synthetic = new Option(
 		"--synthetic <best>",
-		"make up records on which the best model scores this: 0.9",
+		"use synthetic data on which the best model reaches this score, e.g. 0.9",
 	);
-	const score = new Option("--score <measure>", "what is maximized (default: accuracy, or r2 for a number)");
+	const score = new Option(
+		"--score <measure>",
+		"metric to maximize (default: accuracy, or r2 for regression)",
+	);
 	return command
-		.addOption(values("--clipping", "clipping norms"))
-		.addOption(values("--batch", "expected records in a step, of all sites").conflicts("samplingRate"))
-		.addOption(values("--sampling-rate", "the batch as a share of the records"))
-		.addOption(values("--rounds", "numbers of rounds"))
-		.addOption(values("--learning-rate", "step sizes"))
-		.option("--public <file>", "records that you declare public: the results do not protect them")
+		.addOption(values("--clipping", "clipping norms to try"))
+		.addOption(
+			values("--batch", "expected batch sizes to try, summed over all organizations").conflicts(
+				"samplingRate",
+			),
+		)
+		.addOption(values("--sampling-rate", "batch sizes to try, as fractions of the records"))
+		.addOption(values("--rounds", "round counts to try"))
+		.addOption(values("--learning-rate", "learning rates to try"))
+		.option("--public <file>", "use this public data; the results do not protect its records")
 		.addOption(synthetic.argParser(parseShare).conflicts("public"))
-		.option("--schema, --description <file>", "of the records, where the job has none")
+		.option("--schema, --description <file>", "schema of the records, if the job has none")
 		.option(
 			"--records <n>",
-			"training records of all sites (default: as the job's batch implies)",
+			"total training records of all organizations (default: implied by the job's batch size)",
 			between(1, 1e9),
 		)
-		.option("--sites <n>", "organizations", between(3, 256), 5)
-		.option("--corrupt <n>", "of them, how many noise is sized against (default: a fifth)", parseInteger)
+		.option("--sites <n>", "number of organizations to simulate", between(3, 256), 5)
+		.option(
+			"--corrupt <n>",
+			"corrupt organizations that the noise must tolerate (default: one fifth)",
+			parseInteger,
+		)
 		.addOption(score.choices(["accuracy", "auc", "f1", "r2"] satisfies Score[]))
-		.option("--threads <n>", "trials at once (default: all cores)", between(1, 1024))
-		.option("--out <folder>", "for results and finished trials (default: NAME-analysis)")
+		.option("--threads <n>", "trials to run in parallel (default: all cores)", between(1, 1024))
+		.option("--out <folder>", "folder for results and finished trials (default: NAME-analysis)")
 		.addHelpText(
 			"after",
-			"\n<values> is a list, 0.5,1,2, or a range, 0.5..8. Clipping, batch, rounds and learning rate vary\naround the job's values. Name one of them, and the others stay as written.\nAfter an interruption, the same command goes on where it stopped.",
+			"\n<values> is a list (0.5,1,2) or a range (0.5..8). By default, the clipping norm, batch size, rounds\nand learning rate vary around the job's values. If you set any of them, the others stay fixed.\nTo resume after an interruption, run the same command again.",
 		);
 }
 
@@ -109,7 +134,7 @@ export function parseDomain(text: string): Domain {
 		: numbers.length <= MAX_VALUES;
 	if (!hasShape || !numbers.every((value) => value > 0 && Number.isFinite(value)))
 		throw new InvalidArgumentError(
-			`It must be up to ${MAX_VALUES} positive numbers, as 0.5,1,2, or a rising range, as 0.5..8.`,
+			`It must be a list of up to ${MAX_VALUES} positive numbers (0.5,1,2) or an increasing range (0.5..8).`,
 		);
 	return isRange ? { from, to } : [...new Set(numbers)].sort((a, b) => a - b);
 }

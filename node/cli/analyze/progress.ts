@@ -1,10 +1,10 @@
-/** How far a stage of a sweep is: one line that changes on a terminal, a line now and then elsewhere. */
+/** Progress of a sweep stage: one updating line on a terminal, and a periodic log line elsewhere. */
 import type { Streams } from "../common/output.ts";
 
 const BAR_CELLS = 12;
 const LOG_EVERY_MS = 10_000;
 
-/** @returns to be called before the stage's first trial, and after each */
+/** Returns a callback to invoke before the stage's first trial and after each trial. */
 export function progressOf(
 	stage: string,
 	stream: Streams["stderr"] & { readonly columns?: number },

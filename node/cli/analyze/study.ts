@@ -1,4 +1,7 @@
-/** From a command's files and options to what is simulated: jobs, sites, records, and the values to try. */
+/**
+ * Turns a command's files and options into a study: the jobs, participants, records and search space to
+ * simulate.
+ */
 
 import { stat } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
@@ -45,11 +48,15 @@ export interface Study {
 
 /** The records are held in memory. */
 const MAX_FILE_MIB = 256;
-/** Made beyond the held-out fifth: they cost no training, and steady the figures. */
+/**
+ * Test records generated in addition to the 20% test split. They add no training time and reduce the metrics'
+ * variance.
+ */
 const SYNTHETIC_TEST_RECORDS = 2000;
 
 /**
- * @param levels of privacy
+ * Reads and validates a study.
+ * @param levels the epsilon values or noise multipliers to evaluate
  * @throws AlthingError `usage.*`, `job.*`, `data.*`, `analysis.*`
  */
 export async function readStudy(
@@ -102,22 +109,22 @@ async function readJobs(
 		const key = unsimulatedKey(written);
 		if (key !== undefined) throw unsimulated(key);
 		if ((written.data.description ?? own ?? catalog.get(written.data.set)) === undefined)
-			throw misuse(`${path} does not describe its records: give their description with --description FILE.`);
+			throw misuse(`${path} has no schema for its records. Pass one with --schema FILE.`);
 		const job = simulatedJob(resolveSpecification(written, own));
 		if (!isDeepStrictEqual(job.data.description, own ?? (files[0]?.job ?? job).data.description))
 			throw misuse(
-				`${path} describes other records than ${descriptionPath ?? paths[0]}: they have to agree.`,
+				`${path} has a different schema than ${descriptionPath ?? paths[0]}. All jobs must use the same schema.`,
 			);
 		if (files.some((other) => other.job.name === job.name))
 			throw misuse(
-				`${path}: two jobs are named ${job.name}. Rename one, so that the tables tell them apart.`,
+				`${path}: two jobs are named ${job.name}. Rename one, because the results are labeled by name.`,
 			);
 		files.push({ text, job });
 	}
 	return files;
 }
 
-/** As in a federation whose charter has the default rules. */
+/** Returns the participation that a federation with the default charter rules would have. */
 function participationOf(job: SimulatedJob, { sites, corrupt }: StudyOptions): Participation {
 	if (techniqueOf(job).alone) return { participants: 1, corruption: 0, minimumSurvivors: 1 };
 	const rules = rulesSchema.parse({});
@@ -126,7 +133,7 @@ function participationOf(job: SimulatedJob, { sites, corrupt }: StudyOptions): P
 	const minimumSurvivors = Math.max(leastSurvivors(corruption), asked);
 	if (minimumSurvivors <= sites) return { participants: sites, corruption, minimumSurvivors };
 	throw misuse(
-		`With ${corruption} corrupt, a sum of ${job.name} needs ${minimumSurvivors} sites: raise --sites.`,
+		`With ${corruption} corrupt, ${job.name} needs ${minimumSurvivors} organizations in each aggregate. Increase --sites.`,
 	);
 }
 
@@ -141,10 +148,13 @@ function groupColumnOf({ features }: DatasetSchema, group: string): number {
 		({ name, kind }) => name === normalText(group) && (kind === "category" || kind === "yes-no"),
 	);
 	if (place >= 0) return place;
-	throw misuse(`--group: the description has no category or yes-no column "${group}".`);
+	throw misuse(`--group: the schema has no category or yes-no column "${group}".`);
 }
 
-/** Never those that a node has registered: nothing here is charged. */
+/**
+ * Loads public, bundled or synthetic records. It never reads a registered dataset, because sweeps charge no
+ * budget.
+ */
 async function recordsFor(
 	{ set, description }: SimulatedJob["data"],
 	{ synthetic, public: path }: StudyOptions,
@@ -152,9 +162,7 @@ async function recordsFor(
 ): Promise<{ records: Dataset; source: Conditions["source"] }> {
 	if (synthetic !== undefined) {
 		if (intendedRecords === undefined)
-			throw misuse(
-				"The job does not tell how many training records the sites have together: give --records.",
-			);
+			throw misuse("The job does not specify the total number of training records. Pass --records.");
 		const rows = Math.ceil(intendedRecords / (1 - HELD_OUT_FRACTION)) + SYNTHETIC_TEST_RECORDS;
 		return {
 			records: syntheticRecords(description, rows, synthetic),
@@ -164,7 +172,7 @@ async function recordsFor(
 	if (path !== undefined) {
 		const { size } = await stat(path).catch((cause) => Promise.reject(unreadableFile(path, cause)));
 		if (size > MAX_FILE_MIB * 2 ** 20)
-			throw misuse(`${path} is larger than ${MAX_FILE_MIB} MiB: sweep a sample of it.`);
+			throw misuse(`${path} is larger than ${MAX_FILE_MIB} MiB. Use a sample of it.`);
 		return {
 			records: await loadRecords(resolve(path), description),
 			source: { kind: "public", name: basename(path) },
@@ -173,7 +181,7 @@ async function recordsFor(
 	const shipped = catalog.get(set);
 	if (shipped === undefined)
 		throw misuse(
-			`Data set ${set} is not shipped, and sweeps never read a node's records. Give --public FILE, or --synthetic 0.9 with the best accuracy that you expect.`,
+			`Dataset ${set} is not bundled with Althing, and sweeps never read a node's records. Pass --public FILE, or --synthetic with the best accuracy that you expect, e.g. 0.9.`,
 		);
 	return {
 		records: await loadRecords(join(SHIPPED_FOLDER, shipped.files[0]), description),
@@ -187,7 +195,7 @@ function hyperparametersOf(
 ): Space {
 	const rate = (size: number) => {
 		if (size >= 1 && size <= records) return Number((size / records).toPrecision(4));
-		throw misuse(`--batch counts records, from 1 to all ${records}. For shares there is --sampling-rate.`);
+		throw misuse(`--batch must be from 1 to ${records} records. For a fraction, use --sampling-rate.`);
 	};
 	const rates = (sizes: Domain) =>
 		"from" in sizes ? { from: rate(sizes.from), to: rate(sizes.to) } : sizes.map(rate);

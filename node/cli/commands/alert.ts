@@ -1,4 +1,4 @@
-/** `althing alert ...` */
+/** `althing alert`: lists, resolves and tests alerts and their notification routes. */
 import type { Command } from "commander";
 import type { ResultOf } from "../../rpc/methods/index.ts";
 import { exitCodes } from "../common/exitCodes.ts";
@@ -6,14 +6,14 @@ import type { Bind } from "../common/session.ts";
 import { printable, table, timeText } from "../common/text.ts";
 
 export function registerAlert(program: Command, bind: Bind): void {
-	const alert = program.command("alert").description("what needs attention, and the routes that are told");
+	const alert = program.command("alert").description("manage alerts and notification routes");
 
 	bind<{ resolved?: boolean }>(
 		alert
 			.command("list")
 			.alias("ls")
-			.description("list firing alerts, and the state of each route")
-			.option("--resolved", "also those of the last 30 days that are resolved"),
+			.description("list firing alerts and the state of each route")
+			.option("--resolved", "include alerts resolved in the last 30 days"),
 		async ({ client, out }, _, { resolved = false }) => {
 			const list = await (await client()).call("alert.list", { resolved });
 			out.result(list, () => listText(list, out.colors.bold));
@@ -21,14 +21,16 @@ export function registerAlert(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		alert.command("resolve <id>").description("end an alert about an event that has been dealt with"),
+		alert.command("resolve <id>").description("resolve an alert about an event that you have handled"),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("alert.resolve", { id }), () => `Resolved ${id}.`);
 		},
 	);
 
 	bind(
-		alert.command("test [route]").description("send a test alert to one route or all; fails if one does"),
+		alert
+			.command("test [route]")
+			.description("send a test alert to one route or to all; exit code 1 if a delivery fails"),
 		async ({ client, out }, [route]) => {
 			const tested = await (await client()).call("alert.test", { route });
 			out.result(tested, ({ routes }) =>
@@ -41,12 +43,12 @@ export function registerAlert(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		alert.command("retry [route]").description("try waiting and undeliverable notifications again now"),
+		alert.command("retry [route]").description("retry pending and undeliverable notifications now"),
 		async ({ client, out }, [route]) => {
 			out.result(await (await client()).call("alert.retry", { route }), ({ waiting }) =>
 				waiting === 0
-					? "Nothing waits."
-					: `Trying ${waiting} again. \`althing alert list\` shows the outcome.`,
+					? "No notifications are pending."
+					: `Retrying ${waiting}. Run \`althing alert list\` to see the outcome.`,
 			);
 		},
 	);
@@ -76,7 +78,7 @@ function listText({ alerts, routes }: ResultOf<"alert.list">, bold: (text: strin
 		table(
 			["ROUTE", "DESTINATION", "WAITING", "UNDELIVERABLE", "LAST DELIVERY"],
 			routeRows,
-			"No routes: alerts are sent nowhere. See docs/alerts.md.",
+			"No routes are configured, so alerts are not delivered. See docs/how-to/monitor.md.",
 			bold,
 		),
 		routes.flatMap(({ name, lastError }) => (lastError ? printable(`${name}: ${lastError}`) : [])).join("\n"),

@@ -1,4 +1,4 @@
-/** `althing analyze ...` */
+/** `althing analyze`: simulates the privacy-utility trade-off of jobs, without a node. */
 import type { Command } from "commander";
 import {
 	type SearchOptions,
@@ -14,7 +14,7 @@ export function registerAnalyze(program: Command, bind: Bind): void {
 	const analyze = program
 		.command("analyze")
 		.description(
-			"what privacy costs in accuracy, on public or synthetic records; needs no node and no budget",
+			"explore the privacy-utility trade-off on public or synthetic data; needs no node or budget",
 		);
 
 	bind<SearchOptions>(
@@ -22,13 +22,13 @@ export function registerAnalyze(program: Command, bind: Bind): void {
 			epsilon: "0.25,0.5,1,2,4,8",
 			candidates: 27,
 			seeds: 10,
-		}).description("the best accuracy at each epsilon, and the knee of that frontier"),
+		}).description("find the best accuracy at each epsilon and the knee of that Pareto frontier"),
 		async ({ out }, jobs, options) => (await commands()).pareto(out, jobs, options),
 	);
 
 	bind<SensitivityOptions>(
 		withSensitivityOptions(analyze.command("sensitivity <job>")).description(
-			"which parameters decide the accuracy: Sobol indices",
+			"rank hyperparameters by their effect on accuracy (Sobol indices)",
 		),
 		async ({ out }, jobs, options) => (await commands()).sensitivity(out, jobs, options),
 	);
@@ -39,7 +39,7 @@ export function registerAnalyze(program: Command, bind: Bind): void {
 			candidates: 6,
 			seeds: 5,
 		}).description(
-			"all measures of up to four jobs on the same records, at each epsilon and without privacy",
+			"compare up to four jobs on the same data, at each epsilon and without differential privacy",
 		),
 		async ({ out }, jobs, options) => (await commands()).benchmark(out, jobs, options),
 	);

@@ -1,4 +1,4 @@
-/** `althing audit tail`, `althing audit show` */
+/** `althing audit tail` and `althing audit show`: print audit log entries. */
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -19,33 +19,37 @@ interface TailOptions
 const LINES = 20;
 const PAGE_ENTRIES = 1000;
 const WAIT_SECONDS = 20;
-/** Between pages: a busy log must not use up the calls that a token has in a second. */
+/** Pause between pages, so that a busy log does not exhaust the token's rate limit. */
 const PAUSE_MS = 50;
-/** Hashes and ids, which say nothing at a glance: `audit show` has them. */
+/** Hashes and IDs, which `audit tail` omits for readability. `audit show` prints them. */
 const DETAILS = /Hash$|Ids?$|^(digest|note|root|sha256|dealing|event|extraDelta|configuration|rules)$/;
 
 export function registerAuditLog(audit: Command, bind: Bind): void {
 	bind<TailOptions>(
 		audit
 			.command("tail")
-			.description("print the newest entries of the audit log, one a line")
-			.option("-n, --lines <count>", `how many (default ${LINES}; all with --from or --since)`, parseInteger)
-			.option("-f, --follow", "go on printing entries as they are written")
-			.option("--from <index>", "read forward from this entry on", parseInteger)
-			.option("--type <types...>", "such as job.ended, or job for all of that area")
-			.option("--job <id>", "of this job")
-			.option("--dataset <name>", "of this data set")
-			.option("--actor <name>", "caused by this token or peer")
-			.option("--since <time>", "read forward from this time on", parseTime)
-			.option("--until <time>", "before this time", parseTime),
+			.description("print the latest audit log entries, one per line")
+			.option(
+				"-n, --lines <count>",
+				`number of entries (default: ${LINES}; all with --from or --since)`,
+				parseInteger,
+			)
+			.option("-f, --follow", "keep printing new entries as they are written")
+			.option("--from <index>", "start at this entry", parseInteger)
+			.option("--type <types...>", "filter by type, e.g. job.ended, or job for all job entries")
+			.option("--job <id>", "filter by job")
+			.option("--dataset <name>", "filter by dataset")
+			.option("--actor <name>", "filter by the token or peer that caused the entry")
+			.option("--since <time>", "start at this time", parseTime)
+			.option("--until <time>", "stop before this time", parseTime),
 		(session, _, options) => tail(session, options),
 	);
 
 	bind(
 		audit
 			.command("show")
-			.argument("<index>", "as `audit tail` prints it", parseInteger)
-			.description("show one entry of the audit log with all its facts"),
+			.argument("<index>", "index of the entry, as printed by `audit tail`", parseInteger)
+			.description("show one audit log entry in full"),
 		async ({ client, out }, [index]) => {
 			const shown = await (await client()).call("audit.show", { index: Number(index) });
 			out.result(shown, ({ entry: { facts, salt: _, ...header }, leafHash }) =>
@@ -62,7 +66,7 @@ async function tail({ client, out }: Session, options: TailOptions): Promise<voi
 	if (from === undefined && lines > PAGE_ENTRIES)
 		throw new AlthingError(
 			"usage.too_many_lines",
-			`For more than the newest ${PAGE_ENTRIES} entries, say where to begin: --from or --since.`,
+			`To print more than the latest ${PAGE_ENTRIES} entries, set a starting point with --from or --since.`,
 		);
 	const node = await client();
 	const filter = { types, job, dataset, actor, since, until, waitSeconds: follow ? WAIT_SECONDS : 0 };
@@ -99,11 +103,11 @@ function briefly(value: unknown): string {
 	const text = String(value);
 	if (/^[0-9a-f]{32,}$/.test(text)) return shortId(text);
 	if (/^12D3KooW\w{44}$/.test(text)) return shortPeer(text);
-	// Quoted, so that no name passes for further facts.
+	// Quote the value so that it cannot pose as additional fields.
 	return /^[\w.:/@-]+$/.test(text) ? text : JSON.stringify(text);
 }
 
-/** A row for each value, under its dotted path. */
+/** Returns one row per value, keyed by its dotted path. */
 function flattened(value: object, path = ""): [string, string][] {
 	const isNested = (inner: unknown): inner is object => typeof inner === "object" && inner !== null;
 	return Object.entries(value).flatMap(([key, inner]): [string, string][] => {

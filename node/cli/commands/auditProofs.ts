@@ -1,4 +1,4 @@
-/** `althing audit export|prove|policy|checkpoint|witnesses`: evidence from the audit log, for people outside. */
+/** `althing audit export|prove|policy|checkpoint|witnesses`: audit log evidence for external auditors. */
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { rename, rm, writeFile } from "node:fs/promises";
@@ -29,21 +29,24 @@ export function registerAuditProofs(audit: Command, bind: Bind): void {
 	bind<ExportOptions>(
 		audit
 			.command("export")
-			.description("write the log, or a range of it, as a bundle that verifies offline")
-			.option("--from <index>", "the first entry (default: 0)", parseInteger)
+			.description("export the log, or a range of it, as a bundle that can be verified offline")
+			.option("--from <index>", "first entry to export (default: 0)", parseInteger)
 			.option("--to <index>", "stop before this entry", parseInteger)
-			.option("--known <checkpoint...>", "files of checkpoints that the auditor holds, to link a range with")
-			.option("--output <file>", "where to write (default: audit.bundle)")
-			.option("--force", "replace the file"),
+			.option(
+				"--known <checkpoint...>",
+				"checkpoint files that the auditor holds; the bundle proves consistency with them",
+			)
+			.option("--output <file>", "output file (default: audit.bundle)")
+			.option("--force", "overwrite an existing file"),
 		(session, _, options) => exportBundle(session, options),
 	);
 	bind<FileOptions>(
 		audit
 			.command("prove")
-			.argument("<index>", "of the entry", parseInteger)
-			.description("prove one entry to somebody who may not see the others")
-			.option("--output <file>", "where to write (default: entry-INDEX.tlog-proof)")
-			.option("--force", "replace the file"),
+			.argument("<index>", "index of the entry", parseInteger)
+			.description("write an inclusion proof for one entry, without revealing the others")
+			.option("--output <file>", "output file (default: entry-INDEX.tlog-proof)")
+			.option("--force", "overwrite an existing file"),
 		async ({ client, out }, [index], { output = `entry-${index}.tlog-proof`, force }) => {
 			if (!force) requireNew(output);
 			const { proof, checkpoint } = await (await client()).call("audit.prove", { index: Number(index) });
@@ -54,7 +57,7 @@ export function registerAuditProofs(audit: Command, bind: Bind): void {
 	bind(
 		audit
 			.command("policy [member]")
-			.description("print the keys to verify this node's log with, or a member's"),
+			.description("print the keys needed to verify this node's log or a member's"),
 		async ({ client, out }, [member]) => {
 			const answer = await (await client()).call("audit.policy", { member });
 			out.result(answer, ({ policy }) => policy.trimEnd());
@@ -63,7 +66,7 @@ export function registerAuditProofs(audit: Command, bind: Bind): void {
 	bind(
 		audit
 			.command("checkpoint [member]")
-			.description("print a checkpoint of this node's log, or the last of a member's that it has witnessed"),
+			.description("print a checkpoint of this node's log, or the latest one that it witnessed for a member"),
 		async ({ client, out }, [member]) => {
 			const answer = await (await client()).call("audit.checkpoint", { member });
 			out.result(answer, ({ note }) => note.trimEnd());
@@ -72,7 +75,7 @@ export function registerAuditProofs(audit: Command, bind: Bind): void {
 	bind(
 		audit
 			.command("witnesses")
-			.description("how far each log is cosigned. Exit code 1 if a member's log contradicts itself"),
+			.description("show how much of each log is cosigned; exit code 1 if a member's log is inconsistent"),
 		async ({ client, out }) => {
 			const view = await (await client()).call("audit.witnesses", {});
 			out.result(view, () => witnessesText(view, out));
@@ -112,12 +115,12 @@ async function exportBundle({ client, out }: Session, options: ExportOptions): P
 
 function requireNew(path: string): void {
 	if (existsSync(path))
-		throw new AlthingError("usage.file_exists", `${path} exists. Choose another --output, or --force.`, {
+		throw new AlthingError("usage.file_exists", `${path} exists. Choose another --output, or pass --force.`, {
 			path,
 		});
 }
 
-/** An export that broke off must not be taken for a log that was cut. */
+/** Writes atomically, so that an interrupted export is not mistaken for a truncated log. */
 async function writeWhole(path: string, content: string | AsyncIterable<string>): Promise<void> {
 	const unfinished = `${path}.${randomUUID()}.unfinished`;
 	try {
@@ -139,12 +142,12 @@ function writtenText(
 ): string {
 	const file = printable(path);
 	const signed =
-		required === 0 ? "signed by this node alone" : `cosigned by ${cosignatures} (${required} needed)`;
+		required === 0 ? "signed by this node only" : `cosigned by ${cosignatures} (${required} needed)`;
 	const next =
 		cosignatures < required
-			? "That is too few for the federation's policy. `althing audit witnesses` shows how far the log is cosigned."
-			: `To check it: \`althing audit verify ${file} --policy POLICY${flags}\`. \`althing audit policy\` prints a policy.`;
-	return `${file} holds ${what} of ${size}, ${signed}.\n${next}`;
+			? "The federation's policy requires more cosignatures. Run `althing audit witnesses` to see how much of the log is cosigned."
+			: `Verify it with \`althing audit verify ${file} --policy POLICY${flags}\`. \`althing audit policy\` prints a policy.`;
+	return `${file} contains ${what} of ${size}, ${signed}.\n${next}`;
 }
 
 function witnessesText({ size, signedSize, required, logs }: WitnessingView, out: Output): string {

@@ -1,4 +1,4 @@
-/** `althing audit verify`: of an exported file with no node, or of a node's stored log. */
+/** `althing audit verify`: verifies an exported file offline, or a node's stored log. */
 import { createReadStream } from "node:fs";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -20,22 +20,19 @@ export function registerAuditVerify(audit: Command, bind: Bind): void {
 		audit
 			.command("verify [file]")
 			.description(
-				"check a bundle or a proof, with no node; without a file, the node's stored log. Exit code 1 if it does not hold",
+				"verify a bundle or proof offline, or the node's stored log if no file is given; exit code 1 on failure",
 			)
-			.option("--policy <file>", "the keys that you trust")
-			.option(
-				"--known <checkpoint...>",
-				"files of checkpoints from before the export, which the log must contain",
-			)
-			.option("--cosigned-since <time>", "older cosignatures do not count", parseTime)
-			.option("--partial", "accept a range of the log"),
+			.option("--policy <file>", "policy file with the keys that you trust")
+			.option("--known <checkpoint...>", "earlier checkpoint files that the log must be consistent with")
+			.option("--cosigned-since <time>", "ignore cosignatures older than this time", parseTime)
+			.option("--partial", "accept a bundle that covers only part of the log"),
 		async (session, [file], options) => {
 			if (file === undefined && Object.keys(options).length === 0) return verifyStored(session);
 			if (file !== undefined && options.policy !== undefined)
 				return verifyFile(session.out, file, options.policy, options);
 			throw new AlthingError(
 				"usage.incomplete",
-				"Name the file and the keys that you trust: `althing audit verify FILE --policy POLICY`. `althing audit policy MEMBER` prints a policy, best at another member's node.",
+				"Pass both the file and the keys that you trust: `althing audit verify FILE --policy POLICY`. To get a policy, run `althing audit policy MEMBER`, preferably on another member's node.",
 			);
 		},
 	);
@@ -76,14 +73,14 @@ async function verifyFile(
 				[
 					"cosigned by",
 					witnesses === 0
-						? "nobody: the log's owner could have rewritten it"
+						? "no witness, so the log's owner could have rewritten it"
 						: `${witnesses} of ${policy.witnesses.size}`,
 				],
 			]),
 		].join("\n"),
 	);
 	if (found.entry === undefined && known.length === 0 && cosignedSince === undefined)
-		out.note("An old copy of the log would pass too: --known or --cosigned-since rules that out.");
+		out.note("An old copy of the log would also pass. Use --known or --cosigned-since to rule that out.");
 }
 
 async function* piecesOf(path: string): AsyncGenerator<Buffer> {

@@ -1,4 +1,4 @@
-/** `althing budget ...` */
+/** `althing budget`: shows and manages the accounts of the privacy budget ledger. */
 
 import { type Command, Option } from "commander";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
@@ -13,12 +13,12 @@ import { registerBudgetReview } from "./budgetReview.ts";
 const KINDS = ["federation", "organization", "unit", "dataset", "job"] as const;
 
 export function registerBudget(program: Command, bind: Bind): void {
-	const budget = program.command("budget").description("privacy budgets of this organization");
+	const budget = program.command("budget").description("manage this organization's privacy budgets");
 
 	bind(
 		budget
 			.command("show [account]")
-			.description("show limits and what is spent, of one account or all data sets"),
+			.description("show limits and spending for one account or for all datasets"),
 		async ({ client, out }, [dataset]) => {
 			const answer = await (await client()).call("budget.show", { dataset });
 			out.result(answer, ({ budgets }) => {
@@ -31,13 +31,10 @@ export function registerBudget(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind(
-		budget.command("tree").description("list all accounts, each below the one above it"),
-		async ({ client, out }) => {
-			const answer = await (await client()).call("budget.tree", {});
-			out.result(answer, ({ accounts }) => accountTable(accounts, out));
-		},
-	);
+	bind(budget.command("tree").description("list all accounts as a tree"), async ({ client, out }) => {
+		const answer = await (await client()).call("budget.tree", {});
+		out.result(answer, ({ accounts }) => accountTable(accounts, out));
+	});
 
 	bind<{ epsilon: number; delta: number }>(
 		withLimits(budget.command("set <account>").description("set an account's limits")),
@@ -52,7 +49,7 @@ export function registerBudget(program: Command, bind: Bind): void {
 	registerBudgetProof(budget, bind);
 }
 
-/** Commands that make and change accounts of the tree. */
+/** Registers the commands that create and change accounts. */
 function registerAccounts(budget: Command, bind: Bind): void {
 	const changed = (out: Output, account: BudgetAccount) =>
 		out.result(account, (value) => accountTable([value], out));
@@ -70,14 +67,17 @@ function registerAccounts(budget: Command, bind: Bind): void {
 		withLimits(
 			budget
 				.command("open <account>")
-				.description("open an account; of a job, under the job's id")
-				.addOption(new Option("--kind <kind>", "what it is for").choices(KINDS).makeOptionMandatory())
-				.option("--parent <account>", "the account above it"),
+				.description("create an account; name a job's account after the job's ID")
+				.addOption(new Option("--kind <kind>", "kind of account").choices(KINDS).makeOptionMandatory())
+				.option("--parent <account>", "parent account"),
 		)
-			.option("--planned", "parameters are fixed before data is touched: tighter; data sets and jobs only")
-			.option("--disjoint", "no person is in two of the accounts below: they run in parallel")
-			.option("--expires <time>", "when it ends, e.g. 2027-01-01", parseTime)
-			.option("--renew-every <days>", "begin a new period after so many days", parseInteger),
+			.option(
+				"--planned",
+				"use tighter accounting; valid only if every charge is fixed before the data is first used (datasets and jobs only)",
+			)
+			.option("--disjoint", "use parallel composition; valid only if no person appears in two child accounts")
+			.option("--expires <time>", "expiration time, e.g. 2027-01-01", parseTime)
+			.option("--renew-every <days>", "start a new budget period at this interval", parseInteger),
 		async ({ client, out }, [account = ""], options) => {
 			const { kind, epsilon, delta, parent, planned, disjoint, expires, renewEvery } = options;
 			const opened = await (await client()).call("budget.open", {
@@ -98,7 +98,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind(
 		budget
 			.command("place <account> <parent>")
-			.description("put an account, with all it has spent, below another one"),
+			.description("move an account and its spending under another parent"),
 		async ({ client, out }, [account = "", parent = ""]) => {
 			changed(out, await (await client()).call("budget.place", { account, parent }));
 		},
@@ -108,7 +108,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 		withLimits(
 			budget
 				.command("delegate <account>")
-				.description("set a part of the parent's limits aside; they become the account's limits"),
+				.description("reserve part of the parent's limits as this account's limits"),
 		),
 		async ({ client, out }, [account = ""], { epsilon, delta }) => {
 			changed(out, await (await client()).call("budget.delegate", { account, epsilon, delta }));
@@ -118,9 +118,9 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind<{ epsilon: number; delta?: number }>(
 		budget
 			.command("transfer <from> <to>")
-			.description("move limits from one account to a sibling")
-			.requiredOption("--epsilon <epsilon>", "how much of epsilon", parsePositive)
-			.option("--delta <delta>", "how much of delta (default: none)", parseDelta),
+			.description("transfer limits from one account to a sibling")
+			.requiredOption("--epsilon <epsilon>", "epsilon to transfer", parsePositive)
+			.option("--delta <delta>", "delta to transfer (default: none)", parseDelta),
 		async ({ client, out }, [from = "", to = ""], options) => {
 			const answer = await (await client()).call("budget.transfer", { from, to, ...options });
 			out.result(answer, ({ accounts }) => accountTable(accounts, out));
@@ -130,8 +130,8 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind<{ reason?: string }>(
 		budget
 			.command("freeze <account>")
-			.description("let nothing be charged to an account and what is below it")
-			.option("--reason <text>", "why"),
+			.description("block charges to an account and its descendants")
+			.option("--reason <text>", "reason, shown with the account's state"),
 		async ({ client, out }, [account = ""], { reason }) => {
 			const params = reason === undefined ? { account } : { account, reason };
 			changed(out, await (await client()).call("budget.freeze", params));
@@ -139,7 +139,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	);
 
 	bind(
-		budget.command("unfreeze <account>").description("let a frozen account be charged again"),
+		budget.command("unfreeze <account>").description("allow charges to a frozen account again"),
 		async ({ client, out }, [account = ""]) => {
 			changed(out, await (await client()).call("budget.unfreeze", { account }));
 		},
@@ -148,8 +148,8 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind<{ at?: string }>(
 		budget
 			.command("expire <account>")
-			.description("set the time from which nothing may be charged")
-			.option("--at <time>", "e.g. 2027-01-01 (default: now)", parseTime),
+			.description("set the time at which an account stops accepting charges")
+			.option("--at <time>", "expiration time, e.g. 2027-01-01 (default: now)", parseTime),
 		async ({ client, out }, [account = ""], { at = new Date().toISOString() }) => {
 			changed(out, await (await client()).call("budget.expire", { account, expiresAt: at }));
 		},
@@ -158,7 +158,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind(
 		budget
 			.command("renew <account>")
-			.description("begin a new period: limits count anew, the lifetime figure goes on"),
+			.description("start a new budget period; the lifetime total keeps accumulating"),
 		async ({ client, out }, [account = ""]) => {
 			changed(out, await (await client()).call("budget.renew", { account }));
 		},
@@ -167,9 +167,9 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind<{ analyst: string; epsilon?: number }>(
 		budget
 			.command("limit <account>")
-			.description("limit what one analyst may spend of an account")
-			.requiredOption("--analyst <name>", "a member's name or peer id, or a token's name")
-			.option("--epsilon <epsilon>", "the analyst's limit (default: lift it)", parsePositive),
+			.description("limit one analyst's spending from an account, including earlier spending")
+			.requiredOption("--analyst <name>", "member name, peer ID or token name")
+			.option("--epsilon <epsilon>", "the analyst's limit (default: remove the limit)", parsePositive),
 		async ({ client, out }, [account = ""], { analyst, epsilon }) => {
 			const params = epsilon === undefined ? { account, analyst } : { account, analyst, epsilon };
 			changed(out, await (await client()).call("budget.limit", params));
@@ -185,7 +185,7 @@ function withLimits(command: Command): Command {
 
 function budgetTable(budgets: readonly Budget[], out: Output): string {
 	return table(
-		["DATA SET", "EPSILON", "SPENT", "PLANNED", "LEFT", "DELTA", "CHARGES", "EXACT RESULTS"],
+		["DATASET", "EPSILON", "SPENT", "PLANNED", "LEFT", "DELTA", "CHARGES", "EXACT RESULTS"],
 		budgets.map((one) => [
 			one.dataset,
 			one.epsilon,
@@ -201,13 +201,11 @@ function budgetTable(budgets: readonly Budget[], out: Output): string {
 	);
 }
 
-/** What a table of limits has no room for. */
+/** Returns the details of a budget that do not fit in its table row. */
 function about(budget: Budget): string {
 	const { method, epsilonSpent, epsilonPlanned, epsilonLifetime, period, analysts, changes = [] } = budget;
 	const lines = [
-		`Spent epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method}${
-			epsilonPlanned === undefined ? "" : `; ${figure(epsilonPlanned)} if all was fixed in advance`
-		}; over all periods ${figure(epsilonLifetime) ?? "unbounded"}.`,
+		`Spent epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method}${epsilonPlanned === undefined ? "" : `; ${figure(epsilonPlanned)} if every charge was fixed in advance`}; lifetime total ${figure(epsilonLifetime) ?? "unbounded"}.`,
 		...(budget.exactResults
 			? [
 					`Not counted in epsilon: ${budget.exactResults} ${budget.exactResults === 1 ? "job" : "jobs"} with results that are ${EXACT_TEXT}.`,
@@ -223,7 +221,7 @@ function about(budget: Budget): string {
 	return lines.join("\n");
 }
 
-/** `freeze {"account":"a","reason":"r"}` as `freeze a, reason r`. */
+/** Formats `freeze {"account":"a","reason":"r"}` as `freeze a, reason r`. */
 function changeText(change: string): string {
 	const [, type, details = "{}"] = /^(\w+) (\{.*\})$/s.exec(change) ?? [];
 	if (type === undefined) return change;
@@ -242,7 +240,7 @@ function accountTable(accounts: readonly BudgetAccount[], out: Output): string {
 			"KIND",
 			"EPSILON",
 			"SPENT",
-			"SET ASIDE",
+			"DELEGATED",
 			"LEFT",
 			"DELTA",
 			"EXACT RESULTS",
@@ -265,7 +263,7 @@ function accountTable(accounts: readonly BudgetAccount[], out: Output): string {
 				stateOf(one),
 			];
 		}),
-		"No budgets. Add a data set, or open one with althing budget open.",
+		"No budgets. Add a dataset, or create an account with althing budget open.",
 		out.colors.bold,
 	);
 }
@@ -297,7 +295,7 @@ function chargeTable(budget: Budget, out: Output): string {
 	);
 }
 
-/** A figure for a column of numbers; a word where nothing finite is proven. */
+/** Returns a rounded epsilon, or "unbounded" if no finite bound is proven. */
 function figureOr(epsilon: number | undefined): number | string {
 	return epsilon === undefined ? "unbounded" : Number(figure(epsilon));
 }

@@ -1,4 +1,6 @@
-/** `althing budget prove` and `althing budget verify`: that a budget is kept, for people who may not see it. */
+/**
+ * `althing budget prove` and `althing budget verify`: zero-knowledge proofs that spending is within a budget.
+ */
 import { writeFile } from "node:fs/promises";
 import type { Command } from "commander";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
@@ -15,17 +17,15 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 	bind<{ ceiling?: number; show?: string[]; output?: string; force?: true }>(
 		budget
 			.command("prove <dataset>")
-			.description(
-				"prove that a data set's budget is kept, to people who may not see what it has and has spent",
-			)
+			.description("prove in zero knowledge that a dataset is within its budget, hiding the amounts")
 			.option(
 				"--ceiling <epsilon>",
-				"what they are told that the limit is at most (default: the limit)",
+				"public upper bound on the limit (default: the limit itself)",
 				parsePositive,
 			)
-			.option("--show <job...>", "show what these jobs were charged, by their ids or the start of them")
-			.option("--output <file>", "where to write; by default the data set's name with .proof.json, here")
-			.option("--force", "replace the file"),
+			.option("--show <job...>", "reveal the charges of these jobs, by ID or ID prefix")
+			.option("--output <file>", "output file (default: DATASET.proof.json)")
+			.option("--force", "overwrite an existing file"),
 		async ({ client, out }, [account = ""], { ceiling, show = [], force, ...options }) => {
 			const params = { account, show, ...(ceiling === undefined ? {} : { ceiling }) };
 			const { openings, ...stated } = await (await client()).call("budget.state", params);
@@ -37,7 +37,7 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 			const output = options.output ?? `${account.replaceAll("/", "-")}.proof.json`;
 			await writeFile(output, `${JSON.stringify(proof, null, "\t")}\n`, { flag: force ? "w" : "wx" }).catch(
 				(cause: NodeJS.ErrnoException) => {
-					const why = cause.code === "EEXIST" ? "it exists; --force replaces it" : cause.code;
+					const why = cause.code === "EEXIST" ? "it exists. Pass --force to overwrite it" : cause.code;
 					throw new AlthingError("usage.file_exists", `${output} cannot be written: ${why}.`, {
 						path: output,
 					});
@@ -45,7 +45,7 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 			);
 			out.result({ file: output, statement: stated.statement }, () =>
 				printable(
-					`${output} proves that the budget is kept: \`althing budget verify ${output}\`, with or without a node.`,
+					`Wrote the proof to ${output}. Verify it with \`althing budget verify ${output}\`, which needs no node.`,
 				),
 			);
 		},
@@ -54,7 +54,7 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 	bind(
 		budget
 			.command("verify <file>")
-			.description("check such a proof; needs no node. Exit code 1 if it does not hold"),
+			.description("verify a budget proof offline; exit code 1 if it is invalid"),
 		async ({ out }, [path = ""]) => {
 			const { budgetProofFlaw, budgetProofSchema } = await import(
 				"../../../src/privacy/budget/proof/proof.ts"
@@ -65,14 +65,14 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 				const [issue] = read.error.issues;
 				throw new AlthingError(
 					"usage.invalid_file",
-					`${path} is no budget proof: ${issue?.path.join(".") || "the file"} ${issue?.message ?? "has another shape"}.`,
+					`${path} is not a budget proof: ${issue?.path.join(".") || "the file"} ${issue?.message ?? "has the wrong format"}.`,
 					{ path },
 				);
 			}
 			const flaw = budgetProofFlaw(read.data);
 			const fingerprint = toHex(fingerprintOf(read.data.statement));
 			out.result({ holds: flaw === undefined, ...(flaw === undefined ? {} : { flaw }), fingerprint }, () =>
-				flaw === undefined ? verified(read.data, fingerprint, out) : `This proves nothing: ${flaw}.`,
+				flaw === undefined ? verified(read.data, fingerprint, out) : `The proof is invalid: ${flaw}.`,
 			);
 			return flaw === undefined ? exitCodes.ok : exitCodes.failed;
 		},
@@ -83,7 +83,7 @@ function verified({ statement, shown }: BudgetProof, fingerprint: string, out: O
 	const { organization, account, since, madeAt, ceiling, delta, entries } = statement;
 	const costs = new Map(shown.map(({ entry, units }) => [entry, units / 2 ** 32]));
 	const rows = entries.map(({ job, part, charges, firstAt, lastAt }, i) => [
-		job === undefined ? "own questions" : shortId(job),
+		job === undefined ? "local queries" : shortId(job),
 		part ?? "all",
 		charges,
 		timeText(firstAt),
@@ -93,7 +93,7 @@ function verified({ statement, shown }: BudgetProof, fingerprint: string, out: O
 	return [
 		fields([
 			["organization", organization],
-			["data set", printable(account)],
+			["dataset", printable(account)],
 			["charges since", timeText(since)],
 			["stated", timeText(madeAt)],
 			["fingerprint", fingerprint],
@@ -104,7 +104,7 @@ function verified({ statement, shown }: BudgetProof, fingerprint: string, out: O
 			"Nothing was charged.",
 			out.colors.bold,
 		),
-		`The proof holds: all of this together cost each record an epsilon within the organization's limit, which is at most ${ceiling}, at delta ${delta}.`,
-		"It cannot show that the list is complete: other members of the jobs know in which rounds the organization took part. Who compares fingerprints has been told the same.",
+		`The proof is valid. Together, these charges cost each record an epsilon within the organization's limit, which is at most ${ceiling}, at delta ${delta}.`,
+		"The proof cannot show that the list is complete. The jobs' other participants know which rounds the organization joined. Compare fingerprints with other verifiers to confirm that you received the same statement.",
 	].join("\n\n");
 }

@@ -1,4 +1,4 @@
-/** `althing budget report` and `althing budget audit`: what was charged, and whether it is what was executed. */
+/** `althing budget report|clock|audit`: reports charges and reconciles them with the journal. */
 import { type Command, Option } from "commander";
 import type { BudgetAudit, BudgetReport } from "../../api/data/budget.ts";
 import { parseTime } from "../common/arguments.ts";
@@ -20,12 +20,12 @@ export function registerBudgetReview(budget: Command, bind: Bind): void {
 	bind<ReportOptions>(
 		budget
 			.command("report")
-			.description("sum charges up by data set, job, mechanism and part of the data")
-			.option("--account <account>", "only what is below this account")
-			.option("--job <id>", "only this job, by its id or the start of it")
-			.option("--mechanism <name>", "only this mechanism, e.g. gaussian")
-			.option("--since <time>", "only charges from then on, e.g. 2026-01-01", parseTime)
-			.option("--until <time>", "only charges before then", parseTime)
+			.description("summarize charges by dataset, job, mechanism and data partition")
+			.option("--account <account>", "include only this account and its descendants")
+			.option("--job <id>", "include only this job, by ID or ID prefix")
+			.option("--mechanism <name>", "include only this mechanism, e.g. gaussian")
+			.option("--since <time>", "include only charges since this time, e.g. 2026-01-01", parseTime)
+			.option("--until <time>", "include only charges before this time", parseTime)
 			.addOption(new Option("--csv", "print the rows as CSV")),
 		async ({ client, out }, _arguments, { csv, ...query }) => {
 			const report = await (await client()).call("budget.report", query);
@@ -36,16 +36,19 @@ export function registerBudgetReview(budget: Command, bind: Bind): void {
 	bind<{ confirm?: true }>(
 		budget
 			.command("clock")
-			.description("which time budgets are renewed by, and whether the clock has jumped")
-			.option("--confirm", "say that the clock is right now"),
+			.description("show the time used for budget renewals and whether the system clock has jumped")
+			.option("--confirm", "confirm that the system clock is correct"),
 		async ({ client, out }, _arguments, { confirm }) => {
 			const read = await (await client()).call(confirm ? "budget.confirmClock" : "budget.clock", {});
 			out.result(read, ({ clock, trusted, jumped }) =>
 				fields([
 					["clock", clock],
-					["renewals go by", trusted],
+					["trusted time", trusted],
 					...(jumped
-						? ([["to do", "if the clock is right, say so with --confirm"]] as [string, string][])
+						? ([["next step", "if the clock is correct, run this command with --confirm"]] as [
+								string,
+								string,
+							][])
 						: []),
 				]),
 			);
@@ -55,7 +58,7 @@ export function registerBudgetReview(budget: Command, bind: Bind): void {
 	bind(
 		budget
 			.command("audit")
-			.description("replay the journal: is what was charged what was executed? Exit code 1 if not"),
+			.description("replay the journal and check that charges match executions; exit code 1 if they differ"),
 		async ({ client, out }) => {
 			const audit = await (await client()).call("budget.audit", {});
 			out.result(audit, auditText);
@@ -67,7 +70,7 @@ export function registerBudgetReview(budget: Command, bind: Bind): void {
 function reportText({ rows, totals }: BudgetReport, out: Output): string {
 	const jobs = [...Map.groupBy(rows, ({ dataset, job }) => `${dataset} ${job}`).values()];
 	const spenders = table(
-		["SPENT BY", "FOR", "DATA SET", "JOB", "LAST CHARGE"],
+		["SPENT BY", "FOR", "DATASET", "JOB", "LAST CHARGE"],
 		jobs.map((charged) => {
 			const [{ spender, purpose, dataset, job, lastAt } = charged[0]!] = charged.toSorted((a, b) =>
 				b.lastAt.localeCompare(a.lastAt),
@@ -78,7 +81,7 @@ function reportText({ rows, totals }: BudgetReport, out: Output): string {
 		out.colors.bold,
 	);
 	const charges = table(
-		["DATA SET", "JOB", "MECHANISM", "PART", "CHARGES", "RELEASED", "REFUNDED", "EPSILON"],
+		["DATASET", "JOB", "MECHANISM", "PART", "CHARGES", "RELEASED", "REFUNDED", "EPSILON"],
 		rows.map((row) => [
 			row.dataset,
 			shortId(row.job),
@@ -94,7 +97,7 @@ function reportText({ rows, totals }: BudgetReport, out: Output): string {
 	);
 	const sums = totals.map(
 		({ dataset, epsilonSpent, method, epsilonPlanned, delta }) =>
-			`${dataset}: epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method} in this period, ${figure(epsilonPlanned) ?? "unbounded"} if all was fixed in advance, at delta ${delta}`,
+			`${dataset}: epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method} in this period, ${figure(epsilonPlanned) ?? "unbounded"} if every charge was fixed in advance, at delta ${delta}`,
 	);
 	if (rows.length === 0) return charges;
 	return [spenders, charges, ...sums.map(printable)].join("\n\n");
@@ -120,7 +123,7 @@ const COLUMNS = [
 	"purpose",
 ] as const;
 
-/** An epsilon that nothing bounds is an empty field. */
+/** Formats the report as CSV. An unbounded epsilon is an empty field. */
 function csvOf({ rows }: BudgetReport): string {
 	return csvText([COLUMNS, ...rows.map((row) => COLUMNS.map((column) => row[column]))]);
 }
@@ -146,7 +149,7 @@ function auditText({
 	]);
 	const verdict =
 		differences.length === 0
-			? "What was charged is what was executed."
+			? "The charges match the executions."
 			: differences.map(({ code, message }) => printable(`${code}: ${message}`)).join("\n");
 	const overdraft = overdrawn.length === 0 ? [] : [printable(`Over their limits: ${overdrawn.join(", ")}.`)];
 	return [counts, verdict, ...overdraft, ...notices.map((notice) => printable(notice))].join("\n\n");

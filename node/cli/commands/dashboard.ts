@@ -1,4 +1,4 @@
-/** `althing dashboard` */
+/** `althing dashboard`: creates a single-use sign-in link and opens it. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, rm, writeFile } from "node:fs/promises";
@@ -15,17 +15,17 @@ export function registerDashboard(program: Command, bind: Bind): void {
 	bind<{ role?: Role; open?: boolean }>(
 		program
 			.command("dashboard")
-			.description("open the dashboard in a browser, with a link that works once")
-			.addOption(new Option("--role <role>", "for admin: sign in with a narrower role").choices(roles))
-			.option("--open", "start the browser (BROWSER); the default in a terminal on a desktop")
-			.option("--no-open", "only print the link"),
+			.description("open the dashboard in a browser with a single-use link")
+			.addOption(new Option("--role <role>", "sign in with a narrower role (admin only)").choices(roles))
+			.option("--open", "launch the browser (BROWSER); the default in a desktop terminal")
+			.option("--no-open", "print the link without launching a browser"),
 		async ({ client, out, url: origin }, _, { role, open = isAtDesktop() }) => {
 			const link = await (await client()).call("dashboard.link", { role, origin });
 			out.result(link, ({ url }) => url);
 			out.note(`This link signs in as ${link.role}. It works once, within five minutes.`);
 			if (open) {
 				await openBrowser(link.url).catch(() =>
-					out.note("No browser could be started. Open the link yourself."),
+					out.note("Could not launch a browser. Open the link manually."),
 				);
 			} else if (origin === undefined) {
 				const { port } = new URL(link.url);
@@ -41,7 +41,9 @@ function isAtDesktop(): boolean {
 	return process.stdout.isTTY && hasScreen && SSH_CONNECTION === undefined;
 }
 
-/** By way of a private file that redirects: every user of a machine can read the arguments of a process. */
+/**
+ * Opens the link through a private redirect file, because every user of a machine can read process arguments.
+ */
 async function openBrowser(url: string): Promise<void> {
 	const path = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "althing", "dashboard.html");
 	const escaped = url.replaceAll(/[&"<>]/g, (character) => `&#${character.charCodeAt(0)};`);

@@ -1,4 +1,4 @@
-/** `althing data ...` */
+/** `althing data`: registers, inspects and removes datasets. */
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
@@ -8,7 +8,7 @@ import { fields, printable, table } from "../common/text.ts";
 import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 
 export function registerData(program: Command, bind: Bind): void {
-	const data = program.command("data").description("this organization's data sets");
+	const data = program.command("data").description("manage this organization's datasets");
 
 	bind<
 		FormatFlags & {
@@ -26,33 +26,36 @@ export function registerData(program: Command, bind: Bind): void {
 	>(
 		data
 			.command("add <name> <location>")
-			.description("register a file, a Postgres table or a remote Parquet file as a data set")
+			.description("register a file, a Postgres table or a remote Parquet file as a dataset")
 			.requiredOption(
 				"--schema, --description <name|file>",
-				"a catalog name, or a YAML file that describes the columns",
+				"schema of the columns: a catalog name or a YAML file",
 			)
-			.option("--stream", "read it in passes, never hold it in memory; large files are anyway")
-			.option("--table <table>", "postgres://HOST/DATABASE: the table or view, [SCHEMA.]TABLE")
-			.option("--credentials <file>", "Postgres, S3: YAML file with the credentials, mode 0600")
+			.option(
+				"--stream",
+				"stream the data instead of loading it into memory; large files are always streamed",
+			)
+			.option("--table <table>", "table or view to read from postgres://HOST/DATABASE, as [SCHEMA.]TABLE")
+			.option("--credentials <file>", "YAML file with Postgres or S3 credentials (mode 0600)")
 			.addOption(formatOption("decimal"))
 			.addOption(formatOption("dateFormat"))
 			.addOption(formatOption("missingValues"))
 			.addOption(sheetOption())
 			.option(
 				"--capacity <records>",
-				"records it has at most, as others may learn of it (default: its size, rounded up)",
+				"public upper bound on the record count; PSI pads to it, so a large value costs time (default: the size, rounded up)",
 				parseInteger,
 			)
 			.option(
 				"--safe-harbor",
-				"it is de-identified by HIPAA's safe harbor: jobs that compare its keys say so",
+				"declare the data de-identified under HIPAA Safe Harbor; jobs that compare its keys report this",
 			)
 			.option(
 				"--budget-of <dataset>",
-				"use this dataset's budget, whatever overlap is detected; its own name for a separate budget",
+				"share this dataset's budget regardless of detected overlap, or pass the new name for a separate budget (admin only; requires --reason)",
 			)
-			.option("--reason <text>", "why --budget-of is right, for the audit log")
-			.option("--accept", "register it although its values do not look like what the description says"),
+			.option("--reason <text>", "justification for --budget-of, recorded in the audit log")
+			.option("--accept", "register the data even if its values do not seem to match the schema"),
 		async ({ client, out }, [name = "", path = ""], options) => {
 			const { addDataset, namedDescription } = await import("../data/addDataset.ts");
 			const description = await namedDescription(options.description);
@@ -72,7 +75,7 @@ export function registerData(program: Command, bind: Bind): void {
 				...(options.reason === undefined ? {} : { reason: options.reason }),
 			};
 			const added = await addDataset(node, { name, ...where, description, stream }, () =>
-				out.note(`Reading all of ${path} once; this may be left alone.`),
+				out.note(`Scanning all of ${path} once. The node continues if you interrupt this command.`),
 			);
 			for (const warning of added.warnings ?? []) out.note(`warning: ${warning}`);
 			out.result(added, datasetText);
@@ -89,11 +92,14 @@ export function registerData(program: Command, bind: Bind): void {
 	}>(
 		data
 			.command("describe <file>")
-			.description("propose a description of a file's columns, for a person to complete")
-			.option("--name <name>", "of the description; the file's by default")
-			.option("--label <column>", "what models are to tell")
-			.option("--output <file>", "write it there; asks questions on a terminal")
-			.option("--force", "replace a file that exists")
+			.description("draft a schema from a file's columns, for you to complete")
+			.option("--name <name>", "name of the schema (default: the file's name)")
+			.option("--label <column>", "column that models will predict")
+			.option(
+				"--output <file>",
+				"write the schema to this file; on a terminal, the command prompts for details",
+			)
+			.option("--force", "overwrite an existing file")
 			.addOption(new Option("--decimal <mark>", "decimal mark of all columns").choices(["point", "comma"]))
 			.addOption(sheetOption()),
 		async ({ out }, [file = ""], options) => {
@@ -105,16 +111,16 @@ export function registerData(program: Command, bind: Bind): void {
 				out.result(
 					{ output: options.output },
 					({ output }) =>
-						`Wrote ${output}. ${isComplete ? "Next" : "Fill in what is open, then"}: althing data add NAME ${file} --description ${output}`,
+						`Wrote ${output}. ${isComplete ? "Next" : "Fill in the missing values, then run"}: althing data add NAME ${file} --schema ${output}`,
 				);
 		},
 	);
 
-	bind(data.command("ls").description("list data sets"), async ({ client, out }) => {
+	bind(data.command("ls").description("list datasets"), async ({ client, out }) => {
 		const answer = await (await client()).call("data.list", {});
 		out.result(answer, ({ datasets }) =>
 			table(
-				["NAME", "DESCRIPTION", "ROWS", "HELD OUT", "FEATURES", "CLASSES", "PATH"],
+				["NAME", "SCHEMA", "ROWS", "TEST ROWS", "FEATURES", "CLASSES", "PATH"],
 				datasets.map((set) => [
 					set.name,
 					set.description,
@@ -124,13 +130,13 @@ export function registerData(program: Command, bind: Bind): void {
 					set.classes,
 					set.path,
 				]),
-				"No data sets. Add one with althing data add.",
+				"No datasets. Add one with althing data add.",
 				out.colors.bold,
 			),
 		);
 	});
 
-	bind(data.command("show <name>").description("show a data set"), async ({ client, out }, [name = ""]) => {
+	bind(data.command("show <name>").description("show a dataset"), async ({ client, out }, [name = ""]) => {
 		out.result(await (await client()).call("data.show", { name }), datasetText);
 	});
 
@@ -138,7 +144,7 @@ export function registerData(program: Command, bind: Bind): void {
 		data
 			.command("rm <name>")
 			.description(
-				"unregister a dataset; its file, its spent budget and the node's sample of its records stay",
+				"unregister a dataset; keeps its file, its spent budget and the node's sample of its records",
 			),
 		async ({ client, out }, [name = ""]) => {
 			out.result(await (await client()).call("data.remove", { name }), () => `Removed ${name}.`);
@@ -153,13 +159,13 @@ function datasetText(set: DatasetDetail): string {
 		"No columns.",
 	);
 	const about = fields([
-		["data set", set.name],
+		["dataset", set.name],
 		["path", set.path],
-		["description", set.description],
+		["schema", set.description],
 		["rows", set.rows],
-		["held out", set.heldOutRows],
-		["read", set.streamed ? "in passes" : "whole"],
-		...(set.safeHarbor ? ([["de-identified", "by HIPAA's safe harbor"]] as const) : []),
+		["test rows", set.heldOutRows],
+		["read", set.streamed ? "streamed" : "in memory"],
+		...(set.safeHarbor ? ([["de-identified", "under HIPAA Safe Harbor"]] as const) : []),
 		["features", set.features],
 		["classes", set.classes],
 		["added", set.addedAt],
@@ -187,14 +193,14 @@ function formatsText(formats: NonNullable<DatasetDetail["formats"]>): string {
 
 const FINDINGS = [
 	["missing", "missing"],
-	["unreadable", "no such value"],
+	["unreadable", "invalid value"],
 	["outside", "out of bounds"],
 ] as const;
 
-/** For whoever adds a data set, and nobody else: exact counts. */
+/** Formats exact counts, which only the person who adds the dataset may see. */
 function summaryText({ rows, columns, unseenClasses }: NonNullable<DatasetDetail["summary"]>): string {
 	const cells = table(
-		["COLUMN", "KIND", "MISSING", "NO SUCH VALUE", "OUT OF BOUNDS"],
+		["COLUMN", "KIND", "MISSING", "INVALID", "OUT OF BOUNDS"],
 		columns.map(({ name, kind, missing, unreadable, outside }) => [name, kind, missing, unreadable, outside]),
 		"No columns.",
 	);
@@ -205,5 +211,5 @@ function summaryText({ rows, columns, unseenClasses }: NonNullable<DatasetDetail
 		),
 	);
 	const lines = places.length === 0 ? "" : `\n${places.join("")}`;
-	return `What was found in ${rows} records, for you alone:\n${cells}${lines}${unseen}`;
+	return `Exact counts for ${rows} records (do not share):\n${cells}${lines}${unseen}`;
 }

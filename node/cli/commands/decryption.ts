@@ -1,4 +1,4 @@
-/** `althing opening ...` */
+/** `althing decryption`: manages threshold decryption requests. */
 
 import type { Command } from "commander";
 import type { OpeningRequest, OpeningView } from "../../api/federation/decryption.ts";
@@ -7,13 +7,14 @@ import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { printable, shortId, table, timeText } from "../common/text.ts";
 
-export function registerOpening(program: Command, bind: Bind): void {
-	const opening = program
-		.command("opening")
-		.description("requests to open what was sealed to the federation (althing model open)");
+export function registerDecryption(program: Command, bind: Bind): void {
+	const decryption = program
+		.command("decryption")
+		.alias("opening")
+		.description("manage requests to decrypt files that are encrypted to the federation");
 
 	bind(
-		opening.command("ls").description("list requests: those that wait for this organization, and its own"),
+		decryption.command("ls").description("list incoming and outgoing decryption requests"),
 		async ({ client, out }) => {
 			const answer = await (await client()).call("opening.list", {});
 			out.result(answer, ({ waiting, own }) => [waitingText(waiting, out), ownText(own, out)].join("\n\n"));
@@ -21,26 +22,28 @@ export function registerOpening(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		opening.command("approve <request>").description("agree to open a file in this organization's name"),
+		decryption
+			.command("approve <request>")
+			.description("approve a decryption request on behalf of this organization"),
 		async ({ client, out }, [request = ""]) => {
 			const answer = await (await client()).call("opening.approve", { request });
-			out.result(answer, (value) => `This organization agrees: ${requestText(value)}`);
+			out.result(answer, (value) => `Approved: ${requestText(value)}`);
 		},
 	);
 
 	bind<{ reason?: string }>(
-		opening
+		decryption
 			.command("reject <request>")
-			.description("refuse to open a file in this organization's name")
-			.option("--reason <text>", "told to who asked"),
+			.description("reject a decryption request on behalf of this organization")
+			.option("--reason <text>", "reason to send to the requester"),
 		async ({ client, out }, [request = ""], { reason }) => {
 			const answer = await (await client()).call("opening.reject", { request, reason });
-			out.result(answer, (value) => `This organization refuses: ${requestText(value)}`);
+			out.result(answer, (value) => `Rejected: ${requestText(value)}`);
 		},
 	);
 
 	bind(
-		opening.command("withdraw <request>").description("end an own request"),
+		decryption.command("withdraw <request>").description("withdraw one of this organization's requests"),
 		async ({ client, out }, [request = ""]) => {
 			const answer = await (await client()).call("opening.withdraw", { request });
 			out.result(answer, ({ files }) => `Withdrawn: ${fileNames(files)}`);
@@ -48,16 +51,16 @@ export function registerOpening(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		opening
+		decryption
 			.command("log")
-			.description("list what this organization has signed and opened with its share of the key"),
+			.description("list the signatures and decryptions that used this organization's key share"),
 		async ({ client, out }) => {
 			const answer = await (await client()).call("opening.log", {});
 			out.result(answer, ({ uses }) =>
 				table(
-					["WHEN", "WHAT", "SUBJECT", "ASKED BY", "AGREED BY"],
+					["TIME", "KIND", "SUBJECT", "REQUESTED BY", "APPROVED BY"],
 					uses.map((use) => [timeText(use.at), use.kind, use.subject, use.organization, use.by]),
-					"This organization's share of the key has not been used.",
+					"This organization's key share has not been used.",
 					out.colors.bold,
 				),
 			);
@@ -65,14 +68,14 @@ export function registerOpening(program: Command, bind: Bind): void {
 	);
 }
 
-/** One line on how far an own request is. */
+/** Returns a one-line progress summary of an outgoing request. */
 export function openingLine({ state, agreed, needed, waiting, refused }: OpeningView): string {
 	const names = (members: readonly { organization: string }[]) =>
 		members.map(({ organization }) => printable(organization)).join(", ");
 	const parts = [
 		`${agreed.length} of ${needed} organizations agree${agreed.length > 0 ? ` (${names(agreed)})` : ""}`,
 	];
-	if (state === "waiting" && waiting.length > 0) parts.push(`people decide at ${names(waiting)}`);
+	if (state === "waiting" && waiting.length > 0) parts.push(`waiting for approval from ${names(waiting)}`);
 	for (const { organization, reason } of refused)
 		parts.push(`${printable(organization)} refuses: ${printable(reason)}`);
 	return parts.join("; ");
@@ -80,7 +83,7 @@ export function openingLine({ state, agreed, needed, waiting, refused }: Opening
 
 function waitingText(waiting: readonly OpeningRequest[], out: Output): string {
 	return table(
-		["REQUEST", "ASKED BY", "FILES", "SEALED", "NOTE"],
+		["REQUEST", "REQUESTED BY", "FILES", "ENCRYPTED", "NOTE"],
 		waiting.map(({ id, asker, organization, files, sealedAt, note }) => [
 			shortId(requestIdOf({ id, asker })),
 			organization,
@@ -88,27 +91,27 @@ function waitingText(waiting: readonly OpeningRequest[], out: Output): string {
 			timeText(sealedAt),
 			note,
 		]),
-		"Nothing waits for this organization.",
+		"No incoming requests.",
 		out.colors.bold,
 	);
 }
 
 function ownText(own: readonly OpeningView[], out: Output): string {
 	return table(
-		["OWN REQUEST", "FILES", "STATE", "AGREED"],
+		["OUTGOING", "FILES", "STATE", "AGREED"],
 		own.map(({ id, files, state, agreed, needed }) => [
 			shortId(id),
 			fileNames(files),
 			state,
 			`${agreed.length} of ${needed}`,
 		]),
-		"This organization asks for nothing.",
+		"No outgoing requests.",
 		out.colors.bold,
 	);
 }
 
 function requestText({ organization, files }: OpeningRequest): string {
-	return `${printable(organization)} asked to open ${printable(fileNames(files))}.`;
+	return `${printable(organization)} asked to decrypt ${printable(fileNames(files))}.`;
 }
 
 function fileNames(files: readonly { name: string }[]): string {

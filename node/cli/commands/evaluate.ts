@@ -1,4 +1,4 @@
-/** `althing model evaluate` */
+/** `althing model evaluate`: evaluates a model on the local test set or across the federation. */
 
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -19,7 +19,7 @@ Examples:
   althing model evaluate JOB --by age:18,40,65,100 --against JOB_WITHOUT_PRIVACY
   althing model evaluate JOB --federation --sites --epsilon 1 --delta 1e-6`;
 
-/** As long as the node gives the method. */
+/** Matches the node's own timeout for this method. */
 const LONGEST_PASS_MS = 3_600_000;
 
 interface EvaluateOptions {
@@ -39,21 +39,32 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 	bind<EvaluateOptions>(
 		model
 			.command("evaluate <job>")
-			.description("measure a model on held-out records: exactly here, or with noise across the federation")
-			.option("--data <set>", "another data set of the same description")
-			.option("--by <groups>", "compare groups: column, column=value,value,... or column:edge,edge,...")
-			.option("--against <job>", "tell the distance to this job's model")
-			.addOption(new Option("--personal", "this organization's own model").conflicts("federation"))
-			.option("--federation", "on all members' held-out records, and charged to them")
-			.option("--sites", "compare the organizations: all learn each one's noised accuracy")
-			.option("--epsilon <epsilon>", "privacy loss that the figures may cost", parsePositive)
-			.option("--delta <delta>", "e.g. 1e-6", parsePositive)
+			.description(
+				"evaluate a model on the test set: exactly on this node, or with noise across the federation",
+			)
+			.option("--data <set>", "evaluate on another dataset with the same schema")
+			.option(
+				"--by <groups>",
+				"compare up to 64 groups: column, column=value,value,... or column:edge,edge,...",
+			)
+			.option("--against <job>", "report the difference from this job's model")
+			.addOption(
+				new Option("--personal", "evaluate this organization's personalized model").conflicts("federation"),
+			)
+			.option("--federation", "evaluate on all members' test sets and charge their budgets")
+			.option("--sites", "compare organizations; all of them learn each one's noisy accuracy")
+			.option("--epsilon <epsilon>", "epsilon to spend on the metrics", parsePositive)
+			.option("--delta <delta>", "delta to spend on the metrics, e.g. 1e-6", parsePositive)
 			.option(
 				"--maximum-records <count>",
-				"public limit on the held-out records of one organization; by default the largest public size",
+				"public bound on one organization's test records (default: the largest public size)",
 				parseInteger,
 			)
-			.option("--timeout <seconds>", "wait no longer for the federation; exit code 7", parsePositive)
+			.option(
+				"--timeout <seconds>",
+				"stop waiting for the federation after this long, with exit code 7",
+				parsePositive,
+			)
 			.addHelpText("after", EXAMPLES),
 		(session, [job = ""], options) => (options.federation ? acrossFederation : here)(session, job, options),
 	);
@@ -61,11 +72,11 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 
 async function here(session: Session, job: string, options: EvaluateOptions): Promise<Outcome> {
 	const { sites, epsilon, delta, maximumRecords, timeout, personal } = options;
-	// Who gives an epsilon must not take exact figures for noised ones.
+	// A user who passes an epsilon must not mistake exact metrics for noisy ones.
 	if ((sites ?? epsilon ?? delta ?? maximumRecords ?? timeout) !== undefined) {
 		throw new AlthingError(
 			"usage.invalid",
-			"--sites, --epsilon, --delta, --maximum-records and --timeout need --federation; without it the figures are exact.",
+			"--sites, --epsilon, --delta, --maximum-records and --timeout require --federation. Without it, the metrics are exact.",
 		);
 	}
 	const client = await session.client();
@@ -74,7 +85,7 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	session.out.result(found, ({ model, dataset, records }) =>
 		[
 			resultText(evaluationResult(found), session.out),
-			`Model ${model} on ${records} held-out records of ${dataset}. Exact and not charged: keep these figures here.`,
+			`Model ${model} on ${records} test records of ${dataset}. These metrics are exact and not charged, so do not share them.`,
 		].join("\n\n"),
 	);
 	return exitCodes.ok;
@@ -85,7 +96,7 @@ async function acrossFederation(session: Session, job: string, options: Evaluate
 	if (epsilon === undefined || delta === undefined) {
 		throw new AlthingError(
 			"usage.invalid",
-			"--federation needs --epsilon and --delta: the figures are charged.",
+			"--federation requires --epsilon and --delta, because the metrics are charged to the privacy budget.",
 		);
 	}
 	const client = await session.client();

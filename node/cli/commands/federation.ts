@@ -1,4 +1,4 @@
-/** `althing federation ...` */
+/** `althing federation`: creates a federation and manages its membership. */
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { FederationView, PendingRequest } from "../../api/federation/membership.ts";
@@ -8,13 +8,13 @@ import type { Bind } from "../common/session.ts";
 import { fields, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
 
 export function registerFederation(program: Command, bind: Bind): void {
-	const federation = program.command("federation").description("found, join and govern a federation");
+	const federation = program.command("federation").description("create, join and govern a federation");
 
 	bind<{ rules?: string }>(
 		federation
 			.command("create <name>")
-			.description("found a federation with this node as its first member")
-			.option("--rules <file>", "charter rules in YAML (minimum cohort, corruption, privacy floor ...)"),
+			.description("create a federation with this node as its first member")
+			.option("--rules <file>", "YAML file with charter rules, such as the minimum cohort and privacy floor"),
 		async ({ client, out }, [name = ""], options) => {
 			const rules = options.rules === undefined ? {} : await readObject(options.rules);
 			const view = await (await client()).call("federation.create", { name, rules });
@@ -31,7 +31,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 			const invitation = await (await client()).call("federation.invite", { organization, expiresInHours });
 			out.result(invitation, ({ ticket }) => ticket);
 			out.note(
-				`Hand this ticket to ${organization} in private; it works once, until ${invitation.expiresAt}.`,
+				`Send this ticket to ${organization} over a private channel. It works once, until ${invitation.expiresAt}.`,
 			);
 		},
 	);
@@ -39,26 +39,33 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind<{ ticketFile?: string; declaration?: string }>(
 		federation
 			.command("join [ticket]")
-			.description("ask for admission with an invitation ticket")
-			.option("--ticket-file <file>", "read the ticket from a file, - for standard input")
-			.option("--declaration <file>", "what this organization declares about itself and its data, in YAML"),
+			.description("request admission with an invitation ticket")
+			.option("--ticket-file <file>", "read the ticket from a file, or from standard input with -")
+			.option(
+				"--declaration <file>",
+				"YAML file with this organization's declaration about itself and its data",
+			),
 		async ({ client, out }, [given], options) => {
 			const { readInput } = await import("../common/inputFile.ts");
 			const ticket = options.ticketFile === undefined ? given : (await readInput(options.ticketFile)).trim();
 			if (ticket === undefined) {
-				throw new AlthingError("usage.missing_ticket", "Give the ticket, or --ticket-file FILE.", {});
+				throw new AlthingError(
+					"usage.missing_ticket",
+					"Pass the ticket as an argument or with --ticket-file FILE.",
+					{},
+				);
 			}
 			const declaration = options.declaration === undefined ? {} : await readObject(options.declaration);
 			const joined = await (await client()).call("federation.join", { ticket, declaration });
 			out.result(
 				joined,
-				({ requestId }) => `Asked to join; request ${requestId} waits for the members' approval.`,
+				({ requestId }) => `Asked to join. Request ${requestId} is waiting for the members' approval.`,
 			);
 		},
 	);
 
 	bind(
-		federation.command("pending").description("list requests that wait for approval"),
+		federation.command("pending").description("list requests that are waiting for approval"),
 		async ({ client, out }) => {
 			const answer = await (await client()).call("federation.pending", {});
 			out.result(answer, ({ pending }) => pendingText(pending, out));
@@ -68,7 +75,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind(
 		federation
 			.command("approve <request...>")
-			.description("approve pending requests; those approved together go into one charter version"),
+			.description("approve pending requests; requests approved together share one charter version"),
 		async ({ client, out }, requestIds) => {
 			const node = await client();
 			for (const requestId of requestIds)
@@ -80,14 +87,14 @@ export function registerFederation(program: Command, bind: Bind): void {
 		federation
 			.command("reject <request>")
 			.description("reject a pending request")
-			.option("--reason <text>", "kept in the audit log"),
+			.option("--reason <text>", "reason to record in the audit log"),
 		async ({ client, out }, [requestId = ""], { reason }) => {
 			out.result(await (await client()).call("federation.reject", { requestId, reason }), decisionText);
 		},
 	);
 
 	bind(
-		federation.command("show").description("show charter, members, quorum and how many may be down"),
+		federation.command("show").description("show the charter, members, quorum and fault tolerance"),
 		async ({ client, out }) => {
 			const view = await (await client()).call("federation.show", {});
 			out.result(view, (value) => federationText(value, out));
@@ -97,10 +104,10 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind<{ output: string; charterVersion?: number; force?: boolean }>(
 		federation
 			.command("export")
-			.description("write the charter with the federation's signature, for others to verify")
-			.option("--output <directory>", "where to write", ".")
-			.option("--charter-version <number>", "an earlier version", parseInteger)
-			.option("--force", "replace files that exist"),
+			.description("export the charter with the federation's signature, for others to verify")
+			.option("--output <directory>", "output directory", ".")
+			.option("--charter-version <number>", "export an earlier version", parseInteger)
+			.option("--force", "overwrite existing files"),
 		async ({ client, out }, _, { output, charterVersion, force }) => {
 			const { exportCharter } = await import("../operations/charterExport.ts");
 			const written = await exportCharter(await client(), {
@@ -122,13 +129,13 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind<{ reason: string }>(
 		federation
 			.command("expel <peer>")
-			.description("propose to expel a member, by its name or peer id; a quorum must approve")
-			.requiredOption("--reason <text>", "told to the other members"),
+			.description("propose expelling a member, by name or peer ID; requires a quorum's approval")
+			.requiredOption("--reason <text>", "reason to send to the other members"),
 		async ({ client, out }, [peer = ""], { reason }) => {
 			const proposed = await (await client()).call("federation.expel", { peer, reason });
 			out.result(
 				proposed,
-				({ requestId }) => `Proposed; request ${requestId} waits for the members' approval.`,
+				({ requestId }) => `Proposed. Request ${requestId} is waiting for the members' approval.`,
 			);
 		},
 	);
@@ -165,7 +172,7 @@ function pendingTable(pending: readonly PendingRequest[], out: Output): string {
 			request.approvalsNeeded,
 			timeText(request.requestedAt),
 		]),
-		"Nothing waits for approval.",
+		"No pending requests.",
 		out.colors.bold,
 	);
 }

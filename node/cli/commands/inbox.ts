@@ -1,4 +1,4 @@
-/** `althing inbox` */
+/** `althing inbox`: shows the requests that need this organization's decision. */
 
 import type { Command } from "commander";
 import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
@@ -10,20 +10,20 @@ import { fetchKeyReport, keyReportText } from "../data/keyReport.ts";
 import { costText, disclosureBlocks } from "../jobs/disclosureText.ts";
 import { forecastText } from "../jobs/forecastText.ts";
 
-/** The commands that approve and refuse. */
+/** The commands that approve and reject each kind of request. */
 const COMMANDS: Readonly<Record<InboxItem["kind"], readonly [string, string]>> = {
 	job: ["job approve", "job reject"],
 	continuation: ["job continue", "job abort"],
 	charter: ["federation approve", "federation reject"],
-	opening: ["opening approve", "opening reject"],
+	opening: ["decryption approve", "decryption reject"],
 };
 
 export function registerInbox(program: Command, bind: Bind): void {
 	bind<{ forecast?: boolean }>(
 		program
 			.command("inbox [request]")
-			.description("list what waits for this organization's decision, or show all about one request")
-			.option("--forecast", "with a training's expected accuracy, simulated without your records"),
+			.description("list requests that need this organization's decision, or show one in detail")
+			.option("--forecast", "include a training job's expected accuracy, simulated without your records"),
 		async (session, [request], options) => {
 			const { client, out } = session;
 			const rpc = await client();
@@ -41,7 +41,7 @@ export function registerInbox(program: Command, bind: Bind): void {
 
 function listText(requests: readonly InboxItem[], out: Output): string {
 	return table(
-		["REQUEST", "KIND", "TITLE", "ASKED BY", "SINCE", "ABOUT"],
+		["REQUEST", "KIND", "TITLE", "REQUESTED BY", "SINCE", "ABOUT"],
 		requests.map(({ id, kind, title, askedBy, askedAt, summary }) => [
 			shortId(id),
 			kind,
@@ -50,7 +50,7 @@ function listText(requests: readonly InboxItem[], out: Output): string {
 			askedAt && timeText(askedAt),
 			summary,
 		]),
-		"Nothing waits for this organization.",
+		"No requests need a decision.",
 		out.colors.bold,
 	);
 }
@@ -71,12 +71,12 @@ function requestText(
 		out.colors.bold(printable(request.title)),
 		...disclosureBlocks(request.disclosure, out),
 		fields([
-			["Asked by", askedAt === undefined ? askedBy : `${askedBy}, ${timeText(askedAt)}`],
+			["Requested by", askedAt === undefined ? askedBy : `${askedBy}, ${timeText(askedAt)}`],
 			...lines(request.facts),
 			...(budget === undefined ? [] : [["Cost here", costText(budget)] as const]),
 			...request.warnings.map((warning) => ["Warning", warning] as const),
 		]),
-		stated.length > 0 && `Stated of the data set:\n${fields(lines(stated))}`,
+		stated.length > 0 && `Dataset declarations:\n${fields(lines(stated))}`,
 		request.keys && keyReportText(request.keys),
 		forecast && forecastText(forecast),
 		noForecast && `No forecast: ${printable(noForecast)}`,

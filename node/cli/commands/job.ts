@@ -1,4 +1,4 @@
-/** `althing job ...` */
+/** `althing job`: submits, approves and monitors jobs. */
 
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
@@ -12,12 +12,12 @@ import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { jobLine, jobStatusText, jobText } from "../jobs/jobText.ts";
 
 export function registerJob(program: Command, bind: Bind): void {
-	const job = program.command("job").description("propose, decide and follow jobs");
+	const job = program.command("job").description("submit, approve and monitor jobs");
 
 	bind<{ acceptKeys?: boolean }>(
 		job
 			.command("submit <file>")
-			.description("propose a job spec (YAML) to the federation")
+			.description("propose a job file (YAML) to the federation")
 			.option(...ACCEPT_KEYS),
 		async (session, [file = ""], { acceptKeys }) => {
 			const { client, out } = session;
@@ -36,7 +36,7 @@ export function registerJob(program: Command, bind: Bind): void {
 		job
 			.command("check <file>")
 			.description(
-				"show what a job would reveal and cost, without proposing it. Exit code 6 if it is refused",
+				"show what a job would reveal and cost without submitting it; exit code 6 if it would be refused",
 			),
 		async (session, [file = ""]) => {
 			const { client, out } = session;
@@ -55,11 +55,11 @@ export function registerJob(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		job.command("keys <job>").description("show how a job reads this organization's keys"),
+		job.command("keys <job>").description("show how a job parses this organization's record keys"),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("job.keys", { job: id }), ({ keys }) =>
 				keys === undefined
-					? "No report: the job compares no keys here, or your role is neither admin nor privacy_officer."
+					? "No report. Either the job compares no keys on this node, or your role is neither admin nor privacy_officer."
 					: keyReportText(keys),
 			);
 		},
@@ -68,13 +68,26 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind<{ records?: number; roundTrip?: number; megabits?: number; standIn?: string; ceiling?: number }>(
 		job
 			.command("plan <file>")
-			.description("forecast a training's accuracy, or estimate what a job takes under each protocol")
-			.option("--records <number>", "of the largest organization; by default as many as here", parsePositive)
-			.option("--round-trip <ms>", "between the organizations; measured by default", parsePositive)
-			.option("--megabits <number>", "a second, between the organizations (default: 100)", parsePositive)
-			.option("--stand-in <file>", "public records like the job's, to forecast on", (path) => resolve(path))
+			.description("forecast a training job's accuracy, or estimate a job's cost under each protocol")
+			.option(
+				"--records <number>",
+				"record count of the largest organization (default: this node's)",
+				parsePositive,
+			)
+			.option("--round-trip <ms>", "round-trip time between organizations (default: measured)", parsePositive)
+			.option(
+				"--megabits <number>",
+				"bandwidth between organizations in Mbit/s (default: 100)",
+				parsePositive,
+			)
+			.option("--stand-in <file>", "public data similar to the job's, to base the forecast on", (path) =>
+				resolve(path),
+			)
 			.addOption(
-				new Option("--ceiling <accuracy>", "expected without noise, e.g. 0.9, to forecast from")
+				new Option(
+					"--ceiling <accuracy>",
+					"expected accuracy without noise, e.g. 0.9, to base the forecast on",
+				)
 					.argParser(parsePositive)
 					.conflicts("standIn"),
 			),
@@ -119,7 +132,9 @@ export function registerJob(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		job.command("status <job>").description("tell who is in a job's round, whom it waits for and why"),
+		job
+			.command("status <job>")
+			.description("show the participants of the current round and what the job is waiting for"),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("job.status", { job: id }), (status) =>
 				jobStatusText(status, out),
@@ -131,7 +146,7 @@ export function registerJob(program: Command, bind: Bind): void {
 		job
 			.command("watch <job>")
 			.description("follow a job until it ends")
-			.option("--timeout <seconds>", "give up after this long, with exit code 7", parsePositive),
+			.option("--timeout <seconds>", "stop waiting after this long, with exit code 7", parsePositive),
 		async (session, [id = ""], { timeout }) => {
 			const { watchJob } = await import("../jobs/watch.ts");
 			return watchJob(session, id, timeout);
@@ -141,7 +156,7 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind<{ acceptKeys?: boolean }>(
 		job
 			.command("approve <job>")
-			.description("accept a job in this organization's name")
+			.description("approve a job on behalf of this organization")
 			.option(...ACCEPT_KEYS),
 		async (session, [id = ""], { acceptKeys }) => {
 			const { client, out } = session;
@@ -151,14 +166,14 @@ export function registerJob(program: Command, bind: Bind): void {
 	);
 
 	for (const [verb, description] of [
-		["reject", "reject a job in this organization's name"],
-		["abort", "stop a job for good"],
+		["reject", "reject a job on behalf of this organization"],
+		["abort", "stop a job permanently"],
 	] as const) {
 		bind<{ reason?: string }>(
 			job
 				.command(`${verb} <job>`)
 				.description(description)
-				.option("--reason <text>", "told to the other organizations"),
+				.option("--reason <text>", "reason to send to the other organizations"),
 			async ({ client, out }, [id = ""], { reason }) => {
 				out.result(await (await client()).call(`job.${verb}`, { job: id, reason }), jobLine);
 			},
@@ -166,7 +181,7 @@ export function registerJob(program: Command, bind: Bind): void {
 	}
 
 	bind(
-		job.command("resume <job>").description("take up a waiting or failed job from its last agreed round"),
+		job.command("resume <job>").description("resume a waiting or failed job from its last agreed round"),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("job.resume", { job: id }), jobLine);
 		},
@@ -175,7 +190,9 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind(
 		job
 			.command("continue <job>")
-			.description("let a halted job continue: after a lost sum without noise, or at the key quota"),
+			.description(
+				"let a job continue after it halted on a lost aggregate without noise or on the key quota",
+			),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("job.continue", { job: id }), jobLine);
 		},

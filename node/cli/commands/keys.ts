@@ -1,4 +1,4 @@
-/** `althing keys ...` */
+/** `althing keys`: shows, refreshes, reshares and repairs the federation's threshold key. */
 import type { Command } from "commander";
 import type { KeyStatus } from "../../api/federation/thresholdKey.ts";
 import { RENEWAL_REASONS } from "../../threshold/renewalText.ts";
@@ -8,25 +8,25 @@ import type { Bind } from "../common/session.ts";
 import { fields, printable, shortPeer, table, timeText } from "../common/text.ts";
 
 export function registerKeys(program: Command, bind: Bind): void {
-	const keys = program
-		.command("keys")
-		.description("the federation's threshold key: who holds it, and its renewal");
+	const keys = program.command("keys").description("manage the federation's threshold key");
 
 	bind(
-		keys.command("show").description("show the key, who holds it and how many can use it"),
+		keys.command("show").description("show the key, its shareholders and its threshold"),
 		async ({ client, out }) => {
 			out.result(await (await client()).call("keys.show", {}), (status) => keysText(status, out));
 		},
 	);
 
 	bind(
-		keys.command("refresh").description("request a renewal of all shares; the key stays the same"),
+		keys
+			.command("refresh")
+			.description("request a refresh of all key shares; the key itself does not change"),
 		async ({ client, out }) => {
 			const status = await (await client()).call("keys.refresh", {});
 			out.result(status, () =>
 				[
-					"The request is recorded. All shares are being renewed as soon as enough holders are connected; `althing keys show` lists the request until then.",
-					"A renewal does not lock out a thief who has a member's identity key. After a break-in, expel that member (docs/keys.md).",
+					"The request is recorded. All shares will be renewed as soon as enough holders are connected. Until then, `althing keys show` lists the request.",
+					"A renewal does not lock out an attacker who has a member's identity key. After a compromise, expel that member (docs/how-to/membership-and-keys.md).",
 				].join("\n"),
 			);
 		},
@@ -35,24 +35,30 @@ export function registerKeys(program: Command, bind: Bind): void {
 	bind<{ threshold?: number; refreshDays?: number; newKey?: boolean }>(
 		keys
 			.command("reshare")
-			.description("propose another threshold, period of renewal or key; a quorum must approve")
-			.option("--threshold <members>", "members that can use the key together", parseInteger)
-			.option("--refresh-days <days>", "days after which all shares are renewed", parseInteger)
-			.option("--new-key", "make another key: what was sealed to the present one cannot be opened any more"),
+			.description("propose a new threshold, refresh interval or key; requires a quorum's approval")
+			.option("--threshold <members>", "number of members needed to use the key", parseInteger)
+			.option("--refresh-days <days>", "days between share refreshes", parseInteger)
+			.option(
+				"--new-key",
+				"generate a new key; files encrypted to the current key can no longer be decrypted",
+			),
 		async ({ client, out }, _, { threshold, refreshDays, newKey }) => {
 			const asked = await (await client()).call("keys.reshare", { threshold, refreshDays, newKey });
-			out.result(asked, ({ requestId }) => `Proposed; request ${requestId} waits for the members' approval.`);
+			out.result(
+				asked,
+				({ requestId }) => `Proposed. Request ${requestId} is waiting for the members' approval.`,
+			);
 		},
 	);
 
 	bind(
-		keys.command("recover").description("ask the other holders for this node's lost share"),
+		keys.command("recover").description("ask the other holders to restore this node's lost share"),
 		async ({ client, out }) => {
 			const status = await (await client()).call("keys.recover", {});
 			const has = status.key?.holders.some(({ self, ready }) => self && ready);
 			out.result(status, () =>
 				has
-					? "This node has its share; nothing is to be recovered."
+					? "This node has its share, so there is nothing to recover."
 					: `Asked the other holders; ${status.key?.threshold} of them must be connected, and may have to run \`althing keys approve\`. \`althing keys show\` reports when the share is back.`,
 			);
 		},
@@ -83,8 +89,8 @@ function keysText({ key, making, renewal, repairs, conflict, convicted }: KeySta
 	if (key === null) {
 		parts.push(
 			next === undefined
-				? "The federation has no key yet: it is made when the charter's smallest cohort is complete."
-				: "The federation's key is being made; a quorum must be connected, and most of the earliest members.",
+				? "The federation has no key yet. It is generated once the membership reaches the charter's minimum cohort."
+				: "The federation's key is being generated. This requires a quorum, and most of the earliest members, to be connected.",
 		);
 	} else {
 		const { holders, threshold, publicKeys } = key;
@@ -94,13 +100,13 @@ function keysText({ key, making, renewal, repairs, conflict, convicted }: KeySta
 				["since", timeText(key.since)],
 				["renewed by", timeText(key.refreshAt)],
 				["threshold (t)", `${threshold} of ${holders.length} holders can use it`],
-				["key for signing", publicKeys.signing],
-				["key for sealing", publicKeys.sealing],
-				["being made", next],
+				["signing key", publicKeys.signing],
+				["encryption key", publicKeys.sealing],
+				["in progress", next],
 				["renewal", renewal === null ? undefined : renewalText(renewal)],
 			]),
 			table(
-				["HOLDER", "PEER", "HAS ITS SHARE"],
+				["HOLDER", "PEER", "HAS SHARE"],
 				holders.map(({ organization, peer, self, ready }) => [
 					self ? `${organization} (this node)` : organization,
 					shortPeer(peer),

@@ -1,16 +1,16 @@
-/** `althing mlflow ...` */
+/** `althing mlflow`: inspects and tests the MLflow integration. */
 import type { Command } from "commander";
 import type { MlflowStatus } from "../../api/operations/mlflow.ts";
 import type { Bind } from "../common/session.ts";
 import { table } from "../common/text.ts";
 
 export function registerMlflow(program: Command, bind: Bind): void {
-	const mlflow = program.command("mlflow").description("runs and models that this node sends to MLflow");
+	const mlflow = program.command("mlflow").description("inspect the MLflow integration");
 
 	bind(
 		mlflow
 			.command("status")
-			.description("show what MLflow has of each training, and what is retried or withheld"),
+			.description("show each training job's sync state, including retried and withheld uploads"),
 		async ({ client, out }) => {
 			out.result(await (await client()).call("mlflow.status", {}), (status) =>
 				statusText(status, out.colors.bold),
@@ -19,12 +19,12 @@ export function registerMlflow(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		mlflow.command("test").description("check the connection with a test run, then retry what is waiting"),
+		mlflow.command("test").description("test the connection with a trial run, then retry pending uploads"),
 		async ({ client, out }) => {
 			out.result(
 				await (await client()).call("mlflow.test", {}),
 				({ experiment }) =>
-					`MLflow took a test run and a file, and its registry answers. The run is deleted.\nJobs appear at ${experiment}`,
+					`MLflow accepted a test run and a file, and its registry responds. The run was deleted.\nJobs appear at ${experiment}`,
 			);
 		},
 	);
@@ -43,7 +43,7 @@ function statusText({ url, experiment, jobs }: MlflowStatus, bold: (text: string
 	);
 	return [
 		`Experiment "${experiment}" at ${url}`,
-		table(["JOB", "NAME", "STATE", "ROUNDS", "MODEL"], rows, "No training has begun yet.", bold),
+		table(["JOB", "NAME", "STATE", "ROUNDS", "MODEL"], rows, "No training job has started yet.", bold),
 		reasons.join("\n"),
 	]
 		.join("\n\n")

@@ -1,4 +1,4 @@
-/** `althing model ...` */
+/** `althing model`: lists, imports, exports, encrypts and decrypts models. */
 
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
@@ -14,7 +14,7 @@ import { registerEvaluate } from "./evaluate.ts";
 import { registerPredict } from "./predict.ts";
 
 export function registerModel(program: Command, bind: Bind): void {
-	const model = program.command("model").description("trained models");
+	const model = program.command("model").description("inspect, evaluate and export trained models");
 
 	bind(model.command("ls").description("list models"), async ({ client, out }) => {
 		const answer = await (await client()).call("model.list", {});
@@ -40,7 +40,7 @@ export function registerModel(program: Command, bind: Bind): void {
 	bind(
 		model
 			.command("show <job>")
-			.description("show the card of a job's latest model, and how this organization's own does"),
+			.description("show the model card of a job's latest model, and the personalized model's metrics"),
 		async ({ client, out }, [job = ""]) => {
 			const answer = await (await client()).call("model.show", { job });
 			out.result(answer, ({ card, personal }) =>
@@ -55,14 +55,14 @@ export function registerModel(program: Command, bind: Bind): void {
 		model
 			.command("import <file>")
 			.description(
-				"read a model from a file (.onnx, .safetensors, or a LayersModel's model.json), to go on training it",
+				"import a model (.onnx, .safetensors or a LayersModel's model.json) to continue training it",
 			),
 		async ({ client, out }, [file = ""]) => {
 			const answer = await (await client()).call("model.import", { path: resolve(file) });
 			const { stringify } = await import("yaml");
 			out.result(answer, ({ parameterCount, features, task, model: choice }) =>
 				[
-					`${parameterCount} parameters, ${features} features, ${task}. A job goes on from it with this in its file:`,
+					`${parameterCount} parameters, ${features} features, ${task}. To start a job from this model, add this to the job file:`,
 					"",
 					stringify({ model: choice }).trimEnd(),
 				].join("\n"),
@@ -73,11 +73,11 @@ export function registerModel(program: Command, bind: Bind): void {
 	bind<{ format: ModelFormat; output: string; force?: boolean; personal?: boolean }>(
 		model
 			.command("export <job>")
-			.description("write a job's latest model to files")
+			.description("export a job's latest model")
 			.addOption(new Option("--format <format>", "file format").choices(modelFormats).default("onnx"))
-			.option("--output <directory>", "where to write", ".")
-			.option("--personal", "this organization's own model instead of the common one")
-			.option("--force", "replace files that exist"),
+			.option("--output <directory>", "output directory", ".")
+			.option("--personal", "use this organization's personalized model instead of the global model")
+			.option("--force", "overwrite existing files"),
 		async ({ client, out }, [job = ""], { format, output, force, personal }) => {
 			const { exportModel } = await import("../models/modelExport.ts");
 			const { exportWarnings } = await import("../models/exportWarnings.ts");
@@ -97,12 +97,17 @@ export function registerModel(program: Command, bind: Bind): void {
 
 	bind<{ format: ModelFormat; output?: string; note?: string; force?: boolean }>(
 		model
-			.command("seal <file-or-job>")
-			.description("encrypt a file, or a job's latest model, to the federation: its members open it together")
-			.addOption(new Option("--format <format>", "of a job's model").choices(modelFormats).default("onnx"))
-			.option("--output <file>", "where to write; by default its name with .sealed, here")
-			.option("--note <text>", "for those who decide whether it is opened; everybody can read it")
-			.option("--force", "replace a file that exists"),
+			.command("encrypt <file-or-job>")
+			.alias("seal")
+			.description(
+				"encrypt a file or a job's latest model so that only a threshold of members can decrypt it",
+			)
+			.addOption(
+				new Option("--format <format>", "file format of a job's model").choices(modelFormats).default("onnx"),
+			)
+			.option("--output <file>", "output file (default: NAME.sealed)")
+			.option("--note <text>", "note for the members who approve decryption; it is not encrypted")
+			.option("--force", "overwrite an existing file"),
 		async ({ client, out }, [what = ""], { format, output, note, force }) => {
 			const { sealToFederation } = await import("../models/encryption.ts");
 			const sealed = await sealToFederation(await client(), {
@@ -115,22 +120,23 @@ export function registerModel(program: Command, bind: Bind): void {
 			out.result(
 				sealed,
 				({ path, sizeBytes, threshold, holders }) =>
-					`${path}  ${bytesText(sizeBytes)}\n${threshold} of ${holders} organizations open it together: \`althing model open ${path}\``,
+					`${path}  ${bytesText(sizeBytes)}\nDecryption requires ${threshold} of ${holders} organizations: \`althing model decrypt ${path}\``,
 			);
 		},
 	);
 
 	bind<{ output: string; timeout?: number; force?: boolean }>(
 		model
-			.command("open <file>")
-			.description("have the members open a sealed file, and write what is in it")
-			.option("--output <directory>", "where to write", ".")
+			.command("decrypt <file>")
+			.alias("open")
+			.description("ask the members to decrypt a file, and write its contents")
+			.option("--output <directory>", "output directory", ".")
 			.option(
 				"--timeout <seconds>",
-				"give up after this long, with exit code 7; the request stands",
+				"stop waiting after this long, with exit code 7; the request stays open",
 				parsePositive,
 			)
-			.option("--force", "replace files that exist"),
+			.option("--force", "overwrite existing files"),
 		async ({ client, out }, [path = ""], { output, timeout, force }) => {
 			const [{ openSealed }, { openingLine }] = await Promise.all([
 				import("../models/encryption.ts"),
@@ -155,9 +161,9 @@ function filesText({ files }: { readonly files: readonly WrittenFile[] }): strin
 }
 
 function personalText({ id, records, personal, common }: NonNullable<ModelDetail["personal"]>): string {
-	if (personal === undefined) return `This organization's own model: ${id}, not evaluated yet.`;
+	if (personal === undefined) return `Personalized model: ${id}, not evaluated yet.`;
 	const figures = ({ accuracy, loss, error }: typeof personal) =>
-		error === undefined ? `accuracy ${figure(accuracy)}, loss ${figure(loss)}` : `off by ${figure(error)}`;
-	const beside = common === undefined ? "" : `; the common model: ${figures(common)}`;
-	return `This organization's own model: ${id}. On its ${records} own held-out records: ${figures(personal)}${beside}.`;
+		error === undefined ? `accuracy ${figure(accuracy)}, loss ${figure(loss)}` : `error ${figure(error)}`;
+	const beside = common === undefined ? "" : `; global model: ${figures(common)}`;
+	return `Personalized model: ${id}. On ${records} local test records: ${figures(personal)}${beside}.`;
 }

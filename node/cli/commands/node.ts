@@ -1,4 +1,4 @@
-/** Commands about the node as a whole: `init`, `start`, `stop`, `backup`, `restore`, `status`, `doctor`, `peers`. */
+/** Node-level commands: `init`, `start`, `stop`, `backup`, `restore`, `status`, `doctor` and `peers`. */
 import type { Command } from "commander";
 import type { NodeStatus } from "../../api/operations/node.ts";
 import type { Restored } from "../../backup/restore.ts";
@@ -11,9 +11,12 @@ export function registerNode(program: Command, bind: Bind): void {
 	bind<{ organization?: string; passphraseFile?: string }>(
 		program
 			.command("init")
-			.description("make a data directory with keys and configuration")
-			.option("--organization <name>", "this organization's name, as the federation will see it")
-			.option("--passphrase-file <file>", "seals the keys (or ALTHING_PASSPHRASE, or a prompt)"),
+			.description("create a data directory with keys and a configuration")
+			.option("--organization <name>", "this organization's name, as shown to the federation")
+			.option(
+				"--passphrase-file <file>",
+				"passphrase that encrypts the keys (default: ALTHING_PASSPHRASE or a prompt)",
+			),
 		async ({ dataDirectory, out }, _, options) => {
 			const { initialize } = await import("../operations/initialize.ts");
 			const made = await initialize({ directory: dataDirectory, ...options });
@@ -26,8 +29,8 @@ export function registerNode(program: Command, bind: Bind): void {
 						["peer id", value.peer],
 					]),
 					"",
-					"The keys open only with the passphrase: keep it, there is no other way in.",
-					"Next: look the configuration over, then run althing start.",
+					"Keep the passphrase safe. The keys cannot be recovered without it.",
+					"Next: review the configuration, then run althing start.",
 				].join("\n"),
 			);
 		},
@@ -36,17 +39,17 @@ export function registerNode(program: Command, bind: Bind): void {
 	bind<{ config?: string; passphraseFile?: string; init?: boolean; organization?: string }>(
 		program
 			.command("start")
-			.description("run the node in the foreground until it is told to stop")
-			.option("--init", "make keys first where no node has been yet, as on a container's empty volume")
+			.description("run the node in the foreground")
+			.option("--init", "initialize the data directory if it is new, such as a container's empty volume")
+			.option("--organization <name>", "with --init: this organization's name, if there is no configuration")
+			.option("--config <file>", "configuration file (default: node.yaml in the data directory)")
 			.option(
-				"--organization <name>",
-				"with --init: this organization's name, where there is no configuration",
+				"--passphrase-file <file>",
+				"passphrase that unlocks the keys (default: ALTHING_PASSPHRASE or a prompt)",
 			)
-			.option("--config <file>", "configuration (default node.yaml in the data directory)")
-			.option("--passphrase-file <file>", "opens the keys (or ALTHING_PASSPHRASE, or a prompt)")
 			.addHelpText(
 				"after",
-				"\nEnds with the daemon's exit codes: 0 stopped, 1 forced, 70 defect, 74 storage, 75 busy, 77 keys, 78 configuration.",
+				"\nExit codes: 0 stopped, 1 forced stop, 70 internal error, 74 storage, 75 busy, 77 keys, 78 configuration.",
 			),
 		async (session, _, options) => {
 			const { start } = await import("../operations/start.ts");
@@ -55,7 +58,7 @@ export function registerNode(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		program.command("stop").description("stop the node: what is under way comes to a safe point first"),
+		program.command("stop").description("stop the node after running work reaches a safe point"),
 		async (session) => {
 			const { stop } = await import("../operations/stop.ts");
 			await stop(session);
@@ -67,17 +70,17 @@ export function registerNode(program: Command, bind: Bind): void {
 		program
 			.command("backup <directory>")
 			.description(
-				"copy what the node knows into a new directory, whether it runs or not; all of it stays sealed",
+				"write an encrypted backup to a new directory; works while the node is running or stopped",
 			),
 		async ({ dataDirectory, out }, [directory = ""]) => {
 			const { backUp } = await import("../../backup/backup.ts");
 			out.result(await backUp(dataDirectory, directory), (made) =>
 				[
-					`${made.directory} holds the node as of ${timeText(made.takenAt)} (${bytesText(made.sizeBytes)}).`,
-					"It opens with the node's passphrase, which is not in it. After losing the disk: althing restore.",
+					`${made.directory} holds a backup as of ${timeText(made.takenAt)} (${bytesText(made.sizeBytes)}).`,
+					"The backup does not contain the node's passphrase, which you need to restore it with althing restore.",
 					...(made.isLogged
 						? []
-						: ["The audit log will not tell of this backup: the data directory takes no file."]),
+						: ["The audit log will not record this backup, because the data directory is not writable."]),
 				].join("\n"),
 			);
 		},
@@ -86,8 +89,11 @@ export function registerNode(program: Command, bind: Bind): void {
 	bind<{ passphraseFile?: string }>(
 		program
 			.command("restore <backup>")
-			.description("make a new node, with an identity of its own and frozen budgets, of a backup")
-			.option("--passphrase-file <file>", "opens the backup's keys (or ALTHING_PASSPHRASE, or a prompt)"),
+			.description("create a node from a backup, with a new identity and frozen budgets")
+			.option(
+				"--passphrase-file <file>",
+				"passphrase that unlocks the backup (default: ALTHING_PASSPHRASE or a prompt)",
+			),
 		async ({ dataDirectory, out }, [backup = ""], options) => {
 			const { readPassphrase } = await import("../../keystore/passphrase.ts");
 			const { restore } = await import("../../backup/restore.ts");
@@ -97,14 +103,14 @@ export function registerNode(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		program.command("status").description("show who this node is and what it does"),
+		program.command("status").description("show the node's identity and activity"),
 		async ({ client, out }) => {
 			out.result(await (await client()).call("node.status", {}), statusText);
 		},
 	);
 
 	bind(
-		program.command("doctor").description("check this machine and, when it runs, the node"),
+		program.command("doctor").description("diagnose this machine and, if it is running, the node"),
 		async (session) => {
 			const { examine } = await import("../operations/doctor.ts");
 			const report = await examine(session);
@@ -115,7 +121,7 @@ export function registerNode(program: Command, bind: Bind): void {
 					`${color[check.state](check.state.padEnd(8))} ${printable(check.name)}: ${printable(check.detail)}`,
 					...(check.remedy === undefined ? [] : [`         ${colors.dim(printable(check.remedy))}`]),
 				]);
-				return [...lines, healthy ? "Nothing stands in the way." : "Something must be mended first."].join(
+				return [...lines, healthy ? "No blocking problems found." : "Fix the failed checks first."].join(
 					"\n",
 				);
 			});
@@ -123,7 +129,7 @@ export function registerNode(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind(program.command("peers").description("list peers and the links to them"), async ({ client, out }) => {
+	bind(program.command("peers").description("list peers and their connections"), async ({ client, out }) => {
 		const answer = await (await client()).call("peer.list", {});
 		out.result(answer, ({ peers }) =>
 			[
@@ -154,17 +160,17 @@ function restoredText({ dataDirectory, takenAt, peer, formerPeer, frozen }: Rest
 	return [
 		fields([
 			["data directory", dataDirectory],
-			["backup of", timeText(takenAt)],
+			["backup time", timeText(takenAt)],
 			["peer id", peer],
 			["formerly", formerPeer],
 		]),
 		"",
-		"What the old node promised and spent after the backup is not known here. So this one has a new",
-		`identity, and ${frozen.length === 0 ? "no budgets" : `its budgets are frozen: ${frozen.map(printable).join(", ")} and all below`}.`,
+		"The backup lacks whatever the old node signed or spent after it was taken. This node therefore has a new",
+		`identity, and ${frozen.length === 0 ? "no budgets" : `its budgets are frozen: ${frozen.map(printable).join(", ")} and their descendants`}.`,
 		"Next:",
-		"  1. althing start, and join again with a fresh ticket; the members expel the former peer.",
-		"  2. For each budget: lower its limit by what was spent after the backup (althing budget set),",
-		`     then althing budget unfreeze ${printable(frozen[0] ?? "")}. While nobody knows how much that was, leave it frozen.`,
+		"  1. Run althing start and rejoin with a new ticket. Ask the members to expel the former peer.",
+		"  2. Lower each budget's limit by the amount spent after the backup (althing budget set),",
+		`     then run althing budget unfreeze ${printable(frozen[0] ?? "")}. If that amount is unknown, leave the budget frozen.`,
 	].join("\n");
 }
 
@@ -186,6 +192,6 @@ function statusText(status: NodeStatus): string {
 		["connected peers", status.connectedPeers],
 		["running jobs", status.runningJobs],
 		["queued jobs", status.queuedJobs.length],
-		["tasks of jobs", status.work.reduce((sum, { outstanding }) => sum + outstanding, 0)],
+		["job tasks", status.work.reduce((sum, { outstanding }) => sum + outstanding, 0)],
 	]);
 }

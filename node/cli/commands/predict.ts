@@ -1,4 +1,7 @@
-/** `althing model predict` and `althing model inputs`, which read a file of records in the same way. */
+/**
+ * `althing model predict` and `althing model inputs`, which share their options for reading a file of
+ * records.
+ */
 import type { Command } from "commander";
 import { sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
@@ -10,10 +13,8 @@ export function registerPredict(model: Command, bind: Bind): void {
 		withFileOptions(
 			model
 				.command("predict <job> <file>")
-				.description(
-					"apply a job's latest model to records: a file as it is registered, with or without its label, or JSON",
-				)
-				.option("--personal", "this organization's own model instead of the common one"),
+				.description("run a job's latest model on a data file (with or without labels) or on JSON records")
+				.option("--personal", "use this organization's personalized model instead of the global model"),
 		),
 		async ({ client, out }, [job = "", file = ""], { personal = false, ...options }) => {
 			const { printPredictions } = await import("../models/predictions.ts");

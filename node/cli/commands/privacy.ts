@@ -1,4 +1,7 @@
-/** `althing privacy ...`: planning and auditing; nothing here charges a budget. */
+/**
+ * `althing privacy`: plans privacy budgets and tests privacy claims empirically. No command here charges a
+ * budget.
+ */
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { allocationStrategies } from "../../api/data/allocationStrategies.ts";
 import type { ParamsOf, ResultOf } from "../../rpc/methods/index.ts";
@@ -8,7 +11,7 @@ import type { Output } from "../common/output.ts";
 import type { Bind, Session } from "../common/session.ts";
 import { fields, figure, table } from "../common/text.ts";
 
-/** A plan by rounds is made of so many phases at most. */
+/** The maximum number of phases into which `--rounds` is divided. */
 const MAX_PHASES = 20;
 
 interface PlanOptions {
@@ -49,25 +52,36 @@ interface AuditOptions {
 }
 
 export function registerPrivacy(program: Command, bind: Bind): void {
-	const privacy = program.command("privacy").description("plan privacy budgets and audit privacy claims");
+	const privacy = program.command("privacy").description("plan privacy budgets and test privacy claims");
 
 	bind<PlanOptions>(
 		privacy
 			.command("plan")
-			.description("divide epsilon and delta over rounds or named phases")
+			.description("allocate epsilon and delta across rounds or named phases")
 			.requiredOption("--epsilon <epsilon>", "total epsilon", parsePositive)
 			.requiredOption("--delta <delta>", "total delta, e.g. 1e-6", parsePositive)
 			.addOption(
-				new Option("--strategy <strategy>", "how the shares develop")
+				new Option(
+					"--strategy <strategy>",
+					"allocation rule: equal, linear, geometric, by sensitivity, or minimizing the weighted variance",
+				)
 					.choices(allocationStrategies)
 					.default("uniform"),
 			)
-			.option("--ratio <ratio>", "geometric: each round's share over that of the one before", parsePositive)
+			.option(
+				"--ratio <ratio>",
+				"with geometric: ratio of each round's share to the previous one",
+				parsePositive,
+			)
 			.option("--rounds <rounds>", "number of rounds", parseInteger)
-			.option("--sampling <probability>", "with which each record joins a round; default 1", parsePositive)
+			.option(
+				"--sampling <probability>",
+				"probability that a record is sampled in a round (default: 1)",
+				parsePositive,
+			)
 			.option(
 				"--phases <file>",
-				"instead of rounds: YAML with phases, each of name, rounds, samplingProbability, sensitivity, weight",
+				"YAML file of phases (name, rounds, samplingProbability, sensitivity, weight), instead of --rounds",
 			),
 		plan,
 	);
@@ -75,11 +89,16 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 	bind<RoundsOptions>(
 		privacy
 			.command("cost")
-			.addArgument(new Argument("<dataset>", "data set whose budget is asked about"))
-			.description("what more rounds would cost a data set's budget, and how many still fit")
+			.addArgument(new Argument("<dataset>", "dataset whose budget to check"))
+			.description("show the cost of additional rounds and how many fit in a dataset's budget")
 			.requiredOption("--rounds <rounds>", "number of rounds", parseInteger)
-			.requiredOption("--noise <multiplier>", "noise multiplier of a round", parsePositive)
-			.option("--sampling <probability>", "with which each record joins a round", parsePositive, 1),
+			.requiredOption("--noise <multiplier>", "noise multiplier per round", parsePositive)
+			.option(
+				"--sampling <probability>",
+				"probability that a record is sampled in a round",
+				parsePositive,
+				1,
+			),
 		async ({ client, out }, [dataset = ""], { rounds, noise, sampling }) => {
 			const asked = { dataset, rounds, noiseMultiplier: noise, samplingProbability: sampling };
 			const answer = await (await client()).call("privacy.cost", asked);
@@ -98,8 +117,8 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 	bind<{ windowDays?: number }>(
 		privacy
 			.command("forecast <dataset>")
-			.description("when a data set's budget is gone if charges go on as lately")
-			.option("--window-days <days>", "the past that stands for the future; default 30", parsePositive),
+			.description("forecast when a dataset's budget runs out at the recent spending rate")
+			.option("--window-days <days>", "days of history to extrapolate from (default: 30)", parsePositive),
 		async ({ client, out }, [dataset = ""], { windowDays }) => {
 			const answer = await (await client()).call("privacy.forecast", { dataset, ...given({ windowDays }) });
 			out.result(answer, (forecast) => forecastText(forecast, out));
@@ -109,20 +128,26 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 	bind<OptimizeOptions>(
 		privacy
 			.command("optimize")
-			.description("the sampling, rounds and noise that keep most of the signal within a target")
+			.description(
+				"find the sampling rate, rounds and noise with the best signal-to-noise ratio for a budget",
+			)
 			.requiredOption("--epsilon <epsilon>", "total epsilon", parsePositive)
 			.requiredOption("--delta <delta>", "total delta, e.g. 1e-6", parsePositive)
-			.requiredOption("--records <count>", "records over all sites, public or estimated", parseInteger)
-			.requiredOption("--parameters <count>", "parameters of the model", parseInteger)
-			.option("--limit <ratio>", "noise-to-signal ratio wanted at most; default 1", parsePositive)
+			.requiredOption(
+				"--records <count>",
+				"total records of all organizations, public or estimated",
+				parseInteger,
+			)
+			.requiredOption("--parameters <count>", "number of model parameters", parseInteger)
+			.option("--limit <ratio>", "maximum acceptable noise-to-signal ratio (default: 1)", parsePositive)
 			.option(
 				"--signal <share>",
-				"norm of the mean clipped gradient over the clipping norm; default 0.3",
+				"public guess of the mean clipped gradient's norm, as a fraction of the clipping norm (default: 0.3)",
 				parsePositive,
 			)
 			.option(
 				"--work <gradients>",
-				"gradients over the whole job at most; default 100 a record",
+				"maximum gradients to compute in the whole job (default: 100 per record)",
 				parsePositive,
 			)
 			.option("--frontier <epsilons>", "list the best settings for these epsilons, e.g. 0.5,1,2", parseList),
@@ -133,22 +158,30 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 		privacy
 			.command("audit")
 			.description(
-				"train with canaries on this node's own records and test the job's claim; exit code 1 on a violation",
+				"test a job's privacy claim by training with canaries on local data; exit code 1 on a violation",
 			)
-			.requiredOption("--data <set>", "this organization's data set")
-			.requiredOption("--job <file>", "the job whose settings are audited")
+			.requiredOption("--data <set>", "local dataset to train on")
+			.requiredOption("--job <file>", "job file whose settings to audit")
 			.addOption(
 				new Option(
 					"--attacker <attacker>",
-					"sums: reads every round's sum, canaries are single gradients; model: sees the final model, canaries are mislabelled records",
+					"sums: sees every round's aggregate (gradient canaries); model: sees only the final model (mislabeled records)",
 				)
 					.choices(["sums", "model"])
 					.default("sums"),
 			)
-			.option("--canaries <count>", "default 2000, at most one a parameter or record", parseInteger)
-			.option("--rounds <rounds>", "default the job's, at most 200", parseInteger)
-			.option("--participants <count>", "sites assumed in each sum; default 3", parseInteger)
-			.option("--significance <p>", "chance of calling a sound job a violation; default 0.01", parsePositive),
+			.option(
+				"--canaries <count>",
+				"number of canaries, at most one per parameter or record (default: 2000)",
+				parseInteger,
+			)
+			.option("--rounds <rounds>", "number of rounds (default: the job's, at most 200)", parseInteger)
+			.option("--participants <count>", "participants assumed in each aggregate (default: 3)", parseInteger)
+			.option(
+				"--significance <p>",
+				"probability of falsely reporting a violation (default: 0.01)",
+				parsePositive,
+			),
 		audit,
 	);
 }
@@ -180,7 +213,7 @@ async function plan({ client, out }: Session, _: string[], options: PlanOptions)
 	);
 }
 
-/** Phases of a file, or rounds cut into phases of nearly equal length. */
+/** Returns the phases from a file, or divides the rounds into phases of nearly equal length. */
 async function phasesOf({ rounds, sampling = 1, phases }: PlanOptions): Promise<unknown> {
 	if (phases !== undefined) {
 		const { readObjectFile } = await import("../common/inputFile.ts");
@@ -203,8 +236,9 @@ function forecastText(forecast: ResultOf<"privacy.forecast">, out: Output): stri
 		["epsilon spent", `${figure(forecast.epsilonSpent)} of ${forecast.epsilonLimit}`],
 		["recent charges", forecast.recentCharges],
 		[
-			"budget gone",
-			forecast.exhaustedAt ?? (forecast.recentCharges === 0 ? "nothing was charged lately" : "not in sight"),
+			"exhausted at",
+			forecast.exhaustedAt ??
+				(forecast.recentCharges === 0 ? "no recent charges" : "not within the forecast"),
 		],
 	]);
 	const course = table(
@@ -253,7 +287,7 @@ async function audit({ client, out }: Session, _: string[], options: AuditOption
 	const { data, job, attacker, canaries, rounds, participants, significance } = options;
 	const { readJobFile } = await import("../jobs/jobFile.ts");
 	const spec = await readJobFile(job, (note) => out.note(`warning: ${note}`));
-	if (!out.json) out.note("Training once with canaries; this takes as long as the job's rounds do.");
+	if (!out.json) out.note("Training once with canaries. This takes as long as the job's rounds.");
 	const answer = await (await client()).call("privacy.audit", {
 		dataset: data,
 		spec,
@@ -266,24 +300,29 @@ async function audit({ client, out }: Session, _: string[], options: AuditOption
 				["claimed epsilon", `${figure(result.claimedEpsilon)} at delta ${result.delta}`],
 				["rounds", result.rounds],
 				["canaries", result.canaries],
-				["epsilon at least", `${figure(result.oneRun.epsilonLower)}, whatever the mechanism does`],
+				[
+					"epsilon at least",
+					`${figure(result.oneRun.epsilonLower)}, with no assumptions about the mechanism`,
+				],
 				[
 					"measured",
-					`at least ${figure(result.independent.gaussianEpsilonLower)}, if canaries do not touch each other and noise is Gaussian`,
+					`at least ${figure(result.independent.gaussianEpsilonLower)}, assuming independent canaries and Gaussian noise`,
 				],
-				["wrong with probability", `at most ${result.significance}`],
+				["error probability", `at most ${result.significance}`],
 			]),
-			...(result.violated ? [] : ["No violation found. That is no proof of privacy: see docs/auditing.md."]),
+			...(result.violated
+				? []
+				: ["No violation found. This does not prove privacy; see docs/how-to/plan-and-audit-privacy.md."]),
 		].join("\n\n"),
 	);
-	// The verdict is part of the JSON document; people get it as an error.
+	// With --json the verdict is part of the document. Otherwise a violation is reported as an error.
 	if (out.json) return answer.violated ? exitCodes.failed : exitCodes.ok;
 	const { requireNoViolation } = await import("../../../src/analysis/privacyAudit/violation.ts");
 	requireNoViolation(answer);
 	return exitCodes.ok;
 }
 
-/** The options that were given: absent ones take the node's defaults. */
+/** Drops undefined options, so that the node's defaults apply. */
 function given<T extends Record<string, unknown>>(options: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
 	return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as never;
 }

@@ -1,4 +1,4 @@
-/** `althing query ...` */
+/** `althing query`: runs differentially private queries on one dataset or across the federation. */
 
 import { Argument, type Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -19,8 +19,11 @@ import { jobResultText, resultText, warningBlocks } from "../jobs/resultText.ts"
 const KINDS = ["count", "sum", "mean", "variance", "histogram", "quantiles", "topK", "contingencyTable"];
 
 const EXAMPLES = `
-Needed beside --data and --epsilon: count nothing; sum, mean, variance --column --bounds;
-quantiles --column --bounds; histogram --by; topK --by (categories) --top; contingencyTable --by --by.
+Every query requires --data and --epsilon. Some kinds require more:
+  sum, mean, variance, quantiles   --column and --bounds
+  histogram                        --by
+  topK                             --by (categories) and --top
+  contingencyTable                 --by, twice
 
 Examples:
   althing query count --data letter-recognition --where lettr=A --epsilon 0.5
@@ -40,38 +43,46 @@ const repeated = (value: string, before: readonly string[] = []): string[] => [.
 export function registerQuery(program: Command, bind: Bind): void {
 	const query = program
 		.command("query")
-		.description("ask questions of the records, answered with noise and charged to the privacy budget");
+		.description("run differentially private queries, charged to the privacy budget");
 
 	bind<AskOptions>(
 		query
 			.command("ask", { isDefault: true })
-			.description("ask one question; `ask` may be left out")
-			.addArgument(new Argument("<kind>", "what to ask").choices(KINDS))
-			.requiredOption("--data <set>", "name of the data set")
-			.option("--federation", "ask every organization that takes part, under secure aggregation")
-			.option("--column <name>", "the column of a sum, mean, variance or quantiles")
-			.option("--bounds <least,largest>", "public bounds; values beyond are clamped to them")
+			.description("run one query; `ask` is optional")
+			.addArgument(new Argument("<kind>", "kind of query").choices(KINDS))
+			.requiredOption("--data <set>", "dataset to query")
+			.option("--federation", "query all participating organizations with secure aggregation")
+			.option("--column <name>", "column for sum, mean, variance or quantiles")
+			.option("--bounds <least,largest>", "public bounds to which values are clamped")
 			.option(
 				"--by <dimension>",
-				"column=value,value,... or column:edge,edge,...; again for each dimension of a table",
+				"group by column=value,value,... or column:edge,edge,...; repeat for each dimension",
 				repeated,
 			)
-			.option("--where <condition>", "column=value or column:least..largest; all must hold", repeated)
-			.option("--fractions <list>", "fractions of the quantiles; 0.25,0.5,0.75 by default")
-			.option("--top <k>", "how many categories topK names", parseInteger)
+			.option(
+				"--where <condition>",
+				"filter by column=value or column:min..max; repeat to require several conditions",
+				repeated,
+			)
+			.option("--fractions <list>", "quantiles to compute (default: 0.25,0.5,0.75)")
+			.option("--top <k>", "number of categories that topK returns", parseInteger)
 			.option(
 				"--levels <levels>",
-				"quantiles are told to 1 / 4^levels of the bounds; 5 by default",
+				"quantile resolution, as 1 / 4^levels of the range (default: 5)",
 				parseInteger,
 			)
 			.option(
 				"--maximum-records <count>",
-				"public limit on the records of one organization; by default the largest public size",
+				"public bound on one organization's record count (default: the largest public size)",
 				parseInteger,
 			)
-			.requiredOption("--epsilon <epsilon>", "privacy loss that the answer may cost", parsePositive)
-			.option("--delta <delta>", "e.g. 1e-6; needed with --federation", parsePositive)
-			.option("--timeout <seconds>", "wait no longer for the federation; exit code 7", parsePositive)
+			.requiredOption("--epsilon <epsilon>", "epsilon to spend on the answer", parsePositive)
+			.option("--delta <delta>", "delta to spend, e.g. 1e-6; required with --federation", parsePositive)
+			.option(
+				"--timeout <seconds>",
+				"stop waiting for the federation after this long, with exit code 7",
+				parsePositive,
+			)
 			.addHelpText("after", EXAMPLES),
 		(session, [kind = ""], options) => ask(session, kind, options),
 	);
@@ -79,8 +90,8 @@ export function registerQuery(program: Command, bind: Bind): void {
 	bind<{ data: string }>(
 		query
 			.command("release <file>")
-			.description("answers to a file of queries, each chosen by the exponential mechanism")
-			.requiredOption("--data <set>", "name of the data set"),
+			.description("answer a file of queries with the exponential mechanism")
+			.requiredOption("--data <set>", "dataset to query"),
 		async ({ client, out }, [file = ""], { data }) => {
 			const { readReleaseFile } = await import("../jobs/jobFile.ts");
 			const release = await readReleaseFile(file);
@@ -162,7 +173,10 @@ export async function answeredJob(
 	return detail;
 }
 
-/** A data set that is not registered here has columns that only the other organizations know: numbers then. */
+/**
+ * Returns a test for categorical columns. If the dataset is not registered on this node, all columns count as
+ * numeric.
+ */
 async function classColumnsOf(client: RpcClient, dataset: string): Promise<HoldsClasses> {
 	try {
 		const { records } = await client.call("data.show", { name: dataset });

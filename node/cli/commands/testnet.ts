@@ -1,4 +1,4 @@
-/** `althing testnet`: a program of its own, with its own options. */
+/** `althing testnet`: passes its arguments to the testnet, which parses its own options. */
 import type { Command } from "commander";
 import type { Bind } from "../common/session.ts";
 
@@ -9,7 +9,7 @@ export function registerTestnet(program: Command, bind: Bind, launch: LaunchTest
 	bind(
 		program
 			.command("testnet [options...]")
-			.description("try it: several organizations on this machine train a model in private")
+			.description("run a local federation that trains a model with differential privacy")
 			.allowUnknownOption()
 			.helpOption(false),
 		async ({ out }, args) => launch(out.json ? [...args, "--json"] : args),

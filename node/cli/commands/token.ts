@@ -1,4 +1,4 @@
-/** `althing token ...` */
+/** `althing token`: manages the access tokens of the admin RPC. */
 import { type Command, Option } from "commander";
 import type { Role } from "../../api/common.ts";
 import { roles } from "../../api/roles.ts";
@@ -7,18 +7,20 @@ import type { Bind } from "../common/session.ts";
 import { table, timeText } from "../common/text.ts";
 
 export function registerToken(program: Command, bind: Bind): void {
-	const token = program.command("token").description("access tokens of the admin RPC");
+	const token = program.command("token").description("manage access tokens for the admin RPC");
 
 	bind<{ role: Role; expiresInDays: number }>(
 		token
 			.command("create <name>")
-			.description("create an access token and print it, this once")
-			.addOption(new Option("--role <role>", "what it may do").choices(roles).makeOptionMandatory())
+			.description("create an access token; it is printed only once")
+			.addOption(
+				new Option("--role <role>", "role that the token grants").choices(roles).makeOptionMandatory(),
+			)
 			.option("--expires-in-days <days>", "days until it expires", parseInteger, 90),
 		async ({ client, out }, [name = ""], { role, expiresInDays }) => {
 			const created = await (await client()).call("token.create", { name, role, expiresInDays });
 			out.result(created, (value) => value.token);
-			out.note(`Keep it in a file that only you can read; it expires ${created.view.expiresAt}.`);
+			out.note(`Store the token in a file that only you can read. It expires ${created.view.expiresAt}.`);
 		},
 	);
 
@@ -44,7 +46,7 @@ export function registerToken(program: Command, bind: Bind): void {
 	bind(
 		token
 			.command("rotate <token>")
-			.description("replace a token, by its name or id, by a new one; the old one ends at once"),
+			.description("replace a token, by name or ID; the old token stops working immediately"),
 		async ({ client, out }, [which = ""]) => {
 			const rotated = await (await client()).call("token.rotate", { token: which });
 			if ("file" in rotated) {
@@ -53,7 +55,7 @@ export function registerToken(program: Command, bind: Bind): void {
 			}
 			out.result(rotated, (value) => value.token);
 			if (rotated.view.expiresAt !== null)
-				out.note(`Put it where the old one was; it expires ${rotated.view.expiresAt}.`);
+				out.note(`Replace the old token with this one. It expires ${rotated.view.expiresAt}.`);
 		},
 	);
 

@@ -1,4 +1,4 @@
-/** `althing train` */
+/** `althing train`: declares the command's options and prints its report. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
 import {
@@ -23,25 +23,20 @@ export function registerTrain(program: Command, bind: Bind): void {
 	bind<Options>(
 		program
 			.command("train <file>")
-			.description("train a private model on a file of this organization's own records, and export it")
-			.requiredOption("--label <column>", "the column that the model predicts")
+			.description("train a differentially private model on a local file and export it")
+			.requiredOption("--label <column>", "column to predict")
 			.requiredOption(
 				"--epsilon <number>",
-				"privacy loss of a record, at most: 1 is strong, 8 weak",
+				"maximum privacy loss per record: 1 is strong, 8 is weak",
 				positive,
 			)
-			.option(
-				"--delta <number>",
-				"delta of the whole command: far below 1 / the number of records",
-				positive,
-				1e-6,
-			)
+			.option("--delta <number>", "total delta; keep it far below 1 / the number of records", positive, 1e-6)
 			.option(
 				"--schema, --description <name|file>",
-				"a public schema of the file; without it the schema is measured privately, for a part of epsilon",
+				"public schema of the file; without one, part of epsilon is spent to estimate it",
 			)
 			.addOption(
-				declaring("--bounds <column=min,max>", "public bounds of a column of numbers or dates; repeatable"),
+				declaring("--bounds <column=min,max>", "public bounds of a numeric or date column; repeatable"),
 			)
 			.addOption(
 				declaring(
@@ -49,26 +44,30 @@ export function registerTrain(program: Command, bind: Bind): void {
 					"public categories of a column, or all classes of the label; repeatable",
 				),
 			)
-			.addOption(declaring("--ignore <column>", "leave a column out; repeatable"))
+			.addOption(declaring("--ignore <column>", "exclude a column; repeatable"))
 			.addOption(formatOption("decimal"))
 			.addOption(formatOption("dateFormat"))
 			.addOption(formatOption("missingValues"))
 			.addOption(sheetOption())
-			.option("--hidden <units>", "a network with a hidden layer, instead of a linear model", positive)
+			.option(
+				"--hidden <units>",
+				"train a neural network with one hidden layer of this size instead of a linear model",
+				positive,
+			)
 			.addOption(
 				new Option(
 					"--model <kind>",
-					"a model for tables that comes with its curves, instead of a linear model",
+					"train a tree model, exported with its feature effect curves, instead of a linear model",
 				)
 					.choices(["explainable_boosting", "boosted_trees"])
 					.conflicts("hidden"),
 			)
 			.addOption(new Option("--format <format>", "file format").choices(modelFormats).default("onnx"))
-			.option("--output <directory>", "where to write the model", "model")
-			.option("--force", "replace files that exist")
+			.option("--output <directory>", "output directory", "model")
+			.option("--force", "overwrite existing files")
 			.option(
 				"--passphrase-file <file>",
-				"where no node runs: the passphrase of the one in the data directory",
+				"passphrase of the node in the data directory, if it is not running",
 			),
 		async (
 			session,
@@ -90,7 +89,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				});
 				session.out.result(trained, () => report(trained, NOT_PROTECTED));
 			} catch (error) {
-				// From its start on, the training states its own cost.
+				// Once training has started, its errors already state their privacy cost.
 				throw hasStarted ? error : withCost(error);
 			}
 		},
@@ -116,12 +115,12 @@ function report(trained: Trained, notProtected: string): string {
 		...(description === 0 ? [] : [["schema", figure(description)]]),
 		["counting records", figure(size)],
 		["training", figure(training)],
-		["in all, at most", figure(description + size + training)],
+		["total, at most", figure(description + size + training)],
 	];
 	return [
 		`${files.map((file) => `${file.path}  ${bytesText(file.sizeBytes)}`).join("\n")}`,
 		"",
-		`On held-out records, with noise (95 % interval): ${qualityText(trained)}.`,
+		`On the test set, with noise (95 % interval): ${qualityText(trained)}.`,
 		...warnings.map((warning) => `warning: ${printable(warning)}`),
 		"",
 		table(["PRIVACY COST", "EPSILON"], costs, ""),

@@ -1,4 +1,4 @@
-/** `althing trainer ...` */
+/** `althing trainer`: manages custom trainers, which run the organization's own training code. */
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import type { TrainerView } from "../../api/jobs/trainers.ts";
@@ -6,13 +6,15 @@ import type { Bind } from "../common/session.ts";
 import { fields, figure, table } from "../common/text.ts";
 
 export function registerTrainer(program: Command, bind: Bind): void {
-	const trainer = program.command("trainer").description("models of your own, trained by your own code");
+	const trainer = program
+		.command("trainer")
+		.description("manage custom trainers that run your own training code");
 
 	bind(
 		trainer
 			.command("add <name> <folder> [command...]")
 			.description(
-				"approve the code in a folder, as it is now, to train for this organization; with a command after --, the node starts the process when a job needs it",
+				"approve a folder's current code as a trainer; with a command after --, the node starts it on demand",
 			),
 		async ({ client, out }, [name = "", folder = "", ...command]) => {
 			const start = command.length === 0 ? {} : { start: { command, directory: process.cwd() } };

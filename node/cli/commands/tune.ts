@@ -1,4 +1,6 @@
-/** `althing tune ...` */
+/**
+ * `althing tune`: hyperparameter tuning, with differential privacy on local data or for free on public data.
+ */
 
 import { setTimeout as wait } from "node:timers/promises";
 import type { Command } from "commander";
@@ -14,24 +16,24 @@ const POLL_MS = 1000;
 export function registerTune(program: Command, bind: Bind): void {
 	const tune = program
 		.command("tune")
-		.description("choose a job's settings: on this organization's own records in private, or on public ones");
+		.description("tune hyperparameters on local data with differential privacy, or on public data");
 
 	bind(
 		tune
 			.command("run <job> <tuning>", { isDefault: true })
-			.description("try the candidates of a tuning file on a job file; `run` may be left out"),
+			.description("try a tuning file's candidates on a job file; `run` is optional"),
 		run,
 	);
 
 	bind<TargetOptions>(
 		withTargetOptions(tune.command("target <job>")).description(
-			"write the job with the best accuracy at an epsilon, or the least epsilon for an accuracy; on public records, without a node",
+			"write a job with the best accuracy for an epsilon, or the smallest epsilon for an accuracy; uses public data and no node",
 		),
 		async ({ out }, jobs, options) => (await import("../analyze/commands.ts")).target(out, jobs, options),
 	);
 
 	bind(
-		tune.command("show <tuning>").description("how a tuning stands"),
+		tune.command("show <tuning>").description("show the state of a tuning run"),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("tuning.show", { tuning: id }), text);
 		},
@@ -45,11 +47,12 @@ async function run(session: Session, [job = "", tuning = ""]: string[]): Promise
 	const request = { spec, tuning: await readTuningFile(tuning) };
 	const client = await session.client();
 	let view = await client.call("tuning.start", request);
-	if (!out.json) out.note(`Charged, and begun as ${view.id}. It goes on if you interrupt this command.`);
+	if (!out.json)
+		out.note(`Charged and started as ${view.id}. Tuning continues if you interrupt this command.`);
 	let told = out.json;
 	while (view.state === "running") {
 		if (!told && view.toldAt !== undefined) {
-			out.note(`The outcome is told at ${view.toldAt}, however many trials there are.`);
+			out.note(`The result is released at ${view.toldAt}, regardless of the number of trials.`);
 			told = true;
 		}
 		await wait(POLL_MS);
@@ -63,17 +66,20 @@ function text({ id, dataset, state, charged, chosen, score, scoreInterval, reaso
 	const settings = Object.entries(chosen?.settings ?? {}).map(([key, value]) => `${key} ${value}`);
 	return fields([
 		["tuning", id],
-		["data set", dataset],
+		["dataset", dataset],
 		["state", reason === undefined ? state : `${state}: ${reason}`],
 		["charged", `epsilon ${charged.epsilon}, delta ${charged.delta}`],
 		...(state === "done"
 			? ([
-					["settings", chosen === undefined ? "none: the law drew no trial" : settings.join(", ")],
+					[
+						"settings",
+						chosen === undefined ? "none: the random number of trials was zero" : settings.join(", "),
+					],
 					[
 						"score",
 						score === undefined
 							? "-"
-							: `${estimateText(score, scoreInterval)}, noised and the best of several`,
+							: `${estimateText(score, scoreInterval)}, noisy and the best of several`,
 					],
 				] as [string, string][])
 			: []),

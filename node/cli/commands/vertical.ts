@@ -1,4 +1,4 @@
-/** `althing vertical` */
+/** `althing vertical`: inference with boosted trees from vertical federated learning. */
 import type { Command } from "commander";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { parseInteger, sheetOption } from "../common/arguments.ts";
@@ -7,7 +7,7 @@ import { figure, table } from "../common/text.ts";
 import { type FormatFlags, formatOption } from "../data/formatOptions.ts";
 
 const EXAMPLES = `
-Each organization scores its own columns; whoever is given all scores predicts.
+Each organization scores its own columns. Anyone who receives all the scores can then predict.
 
 Examples:
   althing vertical score 3f2a new-patients.csv --part 2 > laboratory.json
@@ -16,14 +16,18 @@ Examples:
 export function registerVertical(program: Command, bind: Bind): void {
 	const vertical = program
 		.command("vertical")
-		.description("predict with boosted trees over columns at different organizations")
+		.description("predict with boosted trees from vertical federated learning")
 		.addHelpText("after", EXAMPLES);
 
 	bind<FormatFlags & { part: number; sheet?: string }>(
 		vertical
 			.command("score <job> <file>")
-			.description("print, as JSON, each record's key and its exact score by one organization's trees")
-			.requiredOption("--part <number>", "whose columns the file has, as `job show` lists them", parseInteger)
+			.description("print each record's key and exact score from one organization's trees, as JSON")
+			.requiredOption(
+				"--part <number>",
+				"part whose columns the file contains, as numbered by `job show`",
+				parseInteger,
+			)
 			.addOption(formatOption("decimal"))
 			.addOption(formatOption("dateFormat"))
 			.addOption(formatOption("missingValues"))
@@ -50,12 +54,14 @@ export function registerVertical(program: Command, bind: Bind): void {
 				table(
 					["KEY", "CLASS", ...classes],
 					predictions.map((one) => [one.key, one.class, ...one.probabilities.map((value) => figure(value))]),
-					"No record is in all files.",
+					"No record appears in all files.",
 					out.colors.bold,
 				),
 			);
 			if (answer.unmatched > 0)
-				out.note(`${answer.unmatched} records of the first file have no single match in every file.`);
+				out.note(
+					`${answer.unmatched} records of the first file do not have exactly one match in every file.`,
+				);
 		},
 	);
 }

@@ -1,13 +1,13 @@
-/** Parsers of option values, with one clear sentence for a bad one. */
+/** Parsers for option values. Each rejects a bad value with one sentence that says what is allowed. */
 import { InvalidArgumentError, Option } from "commander";
 
-/** A non-negative integer. */
+/** Parses a non-negative integer. */
 export function parseInteger(text: string): number {
 	if (!/^\d{1,15}$/.test(text)) throw new InvalidArgumentError("It must be a whole number, 0 or more.");
 	return Number(text);
 }
 
-/** A positive number, exponents allowed (delta is often 1e-6). */
+/** Parses a positive number. Exponents are allowed, because delta is often written as 1e-6. */
 export function parsePositive(text: string): number {
 	const value = Number(text);
 	if (text.trim() === "" || !Number.isFinite(value) || value <= 0) {
@@ -16,14 +16,14 @@ export function parsePositive(text: string): number {
 	return value;
 }
 
-/** A delta: strictly between 0 and 1. */
+/** Parses a delta, which is strictly between 0 and 1. */
 export function parseDelta(text: string): number {
 	const value = parsePositive(text);
 	if (value >= 1) throw new InvalidArgumentError("It must be below 1.");
 	return value;
 }
 
-/** A date or time, as ISO 8601 in UTC. */
+/** Parses a date or time and returns it as ISO 8601 in UTC. */
 export function parseTime(text: string): string {
 	const time = /^\d{4}-\d{2}-\d{2}/.test(text) ? Date.parse(text) : Number.NaN;
 	if (Number.isNaN(time)) {
@@ -32,10 +32,10 @@ export function parseTime(text: string): string {
 	return new Date(time).toISOString();
 }
 
-/** For every command that reads a data file. */
+/** Returns the `--sheet` option, shared by every command that reads a data file. */
 export function sheetOption(): Option {
 	return new Option(
 		"--sheet <name>",
-		"the sheet of an Excel workbook; required if several may hold the table",
+		"sheet of an Excel workbook; required if several sheets could hold the table",
 	);
 }

@@ -1,19 +1,19 @@
 /**
- * Exit codes of the command line, for scripts.
+ * Exit codes of the command line.
  *
  * | code | meaning |
  * |---|---|
- * | 0 | done |
- * | 1 | failed; the message says why |
- * | 2 | wrong usage: unknown command or option, bad value, unreadable or invalid input file |
+ * | 0 | success |
+ * | 1 | failure; the message gives the reason |
+ * | 2 | usage error: unknown command or option, bad value, or unreadable or invalid input file |
  * | 3 | the node is not running |
- * | 4 | not permitted: no, unknown, expired or revoked token, or the role may not |
- * | 5 | not found: job, model, data set, request, federation ... |
+ * | 4 | not permitted: missing, unknown, expired or revoked token, or insufficient role |
+ * | 5 | not found, such as a job, model, dataset, request or federation |
  * | 6 | refused by policy or privacy budget, or the job was rejected |
  * | 7 | timed out |
  * | 130 | interrupted (Ctrl-C) |
  *
- * `althing start` alone ends with the daemon's codes (`node/lifecycle/exitCodes.ts`).
+ * `althing start` uses the daemon's codes instead (`node/lifecycle/exitCodes.ts`).
  */
 import { AlthingError } from "../../../crypto/error.ts";
 
@@ -64,7 +64,7 @@ const byCode: Readonly<Record<string, ExitCode>> = {
 	"federation.none": exitCodes.notFound,
 };
 
-/** The exit code that an error ends the command with. */
+/** Returns the exit code for an error. */
 export function exitCodeOf(error: unknown): ExitCode {
 	if (!(error instanceof AlthingError)) return exitCodes.failed;
 	const known = byCode[error.code];

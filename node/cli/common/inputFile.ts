@@ -1,9 +1,9 @@
-/** Files a person hands to a command: YAML or JSON, errors with line and column. */
+/** Reads the YAML and JSON files passed to a command. Errors include the line and column. */
 import { readFile } from "node:fs/promises";
 import { AlthingError } from "../../../crypto/error.ts";
 import { decodedText } from "../../../src/data/textEncoding.ts";
 
-/** Far above any spec or description written by hand. */
+/** Far larger than any handwritten job file or schema. */
 const MAX_FILE_BYTES = 1024 * 1024;
 
 /** Reads a text file; `-` is standard input. Throws `usage.unreadable_file`, `usage.file_too_large`. */

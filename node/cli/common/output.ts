@@ -1,4 +1,4 @@
-/** Where a command's results and errors go: tables for people, JSON for programs. */
+/** Command output: tables by default, JSON with `--json`. */
 import { createColors } from "picocolors";
 import { AlthingError } from "../../../crypto/error.ts";
 import { printable } from "./text.ts";
@@ -7,17 +7,20 @@ type Colors = ReturnType<typeof createColors>;
 
 export interface Output {
 	readonly json: boolean;
-	/** Colours of stdout; they do nothing when it is no terminal. */
+	/** Colors for stdout. They have no effect unless it is a terminal. */
 	readonly colors: Colors;
-	/** Prints a result: `value` as one JSON document, or what `human` makes of it. */
+	/** Prints `value` as one JSON document, or as the text that `human` returns. */
 	result<T>(value: T, human: (value: T) => string): void;
 	/** Prints one line of a sequence: a JSON document on a line, or text. */
 	line<T>(value: T, human: (value: T) => string): void;
-	/** Prints a piece of a result that is too long to hold, as it is. Resolves when the reader can take more. */
+	/** Prints a chunk of a streamed result verbatim. Resolves when the reader can accept more. */
 	write(text: string): Promise<void>;
-	/** A remark for people, on stderr; nothing with --json. */
+	/** Prints a note on stderr. Does nothing with `--json`. */
 	note(text: string): void;
-	/** The error that ends the command: a problem document on stdout with --json, else one sentence on stderr. */
+	/**
+	 * Prints the error that ends the command: a problem document on stdout with `--json`, otherwise a message
+	 * on stderr.
+	 */
 	error(error: unknown): void;
 }
 
@@ -60,7 +63,7 @@ export function createOutput(json: boolean, streams: Streams): Output {
 	};
 }
 
-/** JSON leaves C1 control characters as they are; terminals may act on them. */
+/** Serializes JSON with C1 control characters escaped, because terminals may interpret them. */
 export function jsonText(value: unknown, indent?: string): string {
 	return JSON.stringify(value, null, indent).replace(
 		/[\u007f-\u009f]/g,

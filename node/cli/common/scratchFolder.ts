@@ -1,4 +1,4 @@
-/** A private temporary folder for copies of records, which a command must not leave behind however it ends. */
+/** A private temporary folder for copies of records, removed however the command ends. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

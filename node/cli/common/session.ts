@@ -1,4 +1,4 @@
-/** What every command starts from: the global options, the output and a client of the node. */
+/** The context of a command: global options, output and an RPC client. */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
@@ -22,19 +22,19 @@ export interface GlobalOptions {
 export interface Session {
 	readonly out: Output;
 	readonly dataDirectory: string;
-	/** The node is that of the data directory, not one that a socket or an address names. */
+	/** Whether the node is selected by its data directory rather than by a socket or URL. */
 	readonly isLocal: boolean;
-	/** Of the node, where it is reached over HTTP. */
+	/** The node's URL, if it is reached over HTTP. */
 	readonly url: string | undefined;
 	/** A client with the token of `--token-file` or the data directory. Throws `usage.no_token`, `rpc.not_running`. */
 	client(): Promise<RpcClient>;
 }
 
-/** Ends the command with an exit code after its output is written; nothing means 0. */
+/** A handler's exit code. Returning nothing means 0. */
 // biome-ignore lint/suspicious/noConfusingVoidType: a handler that just ends means success
 export type Outcome = number | void;
 
-/** Makes a session of the options, each with its environment variable as default. */
+/** Creates a session. Each option defaults to its environment variable. */
 export function createSession(options: GlobalOptions, out: Output): Session {
 	const environment = process.env;
 	const dataDirectory = resolve(
@@ -63,19 +63,19 @@ async function findSocket(dataDirectory: string): Promise<string> {
 	const configFile = join(dataDirectory, CONFIG_FILE);
 	if (existsSync(usual) || !existsSync(configFile)) return usual;
 	const { loadConfig } = await import("../../config/loadConfig.ts");
-	// What is wrong with a configuration is for `start` and `doctor` to say; no node runs on it.
+	// `start` and `doctor` report configuration errors. No node can be running on an invalid configuration.
 	const socket = (await loadConfig(configFile).catch(() => undefined))?.rpc.socket;
 	return socket === undefined ? usual : resolve(dataDirectory, socket);
 }
 
-/** A token must not cross a network in clear. */
+/** Rejects URLs that would send the token over a network unencrypted. */
 function checkedUrl(url: string): string {
 	const parsed = URL.canParse(url) ? new URL(url) : undefined;
 	const loopback = parsed !== undefined && /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/.test(parsed.hostname);
 	if (parsed?.protocol === "https:" || (parsed?.protocol === "http:" && loopback)) return url;
 	throw new AlthingError(
 		"usage.url",
-		`--url must be https://..., or http:// to this machine; it is "${url}".`,
+		`--url must use https://, or http:// for this machine, but is "${url}".`,
 		{ url },
 	);
 }
@@ -88,14 +88,14 @@ async function readToken(path: string, dataDirectory: string): Promise<string> {
 		if (code === "EACCES") {
 			throw new AlthingError(
 				"rpc.forbidden",
-				`You may not read the access token ${path}.`,
+				`You do not have permission to read the access token ${path}.`,
 				{ path },
 				{ cause },
 			);
 		}
 		throw new AlthingError(
 			"rpc.not_running",
-			`There is no access token at ${path}: the node of ${dataDirectory} was never started. Run \`althing start\`, or name another with --data-dir or --token-file.`,
+			`There is no access token at ${path}, so the node in ${dataDirectory} was never started. Run \`althing start\`, or select another node with --data-dir or --token-file.`,
 			{ path },
 			{ cause },
 		);

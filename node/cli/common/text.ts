@@ -1,9 +1,9 @@
-/** Text for terminals: safe cells, aligned tables, short numbers. */
+/** Terminal formatting: escaped cells, aligned tables and short numbers. */
 import { type CsvValue, csvLine } from "../../../src/csv.ts";
 
 /**
- * Control characters made visible as `?`. Names come from other organizations: an escape
- * sequence in one must not reach the operator's terminal.
+ * Replaces control characters with `?`. Names come from other organizations, and an escape sequence in one
+ * must not reach the operator's terminal.
  */
 export function printable(text: string): string {
 	// biome-ignore lint/suspicious/noControlCharactersInRegex: these are the ones to catch
@@ -18,7 +18,7 @@ function cellText(cell: Cell): string {
 	return printable(String(cell));
 }
 
-/** Rows under headers, columns two spaces apart; numbers to the right. Answers `none` when there are no rows. */
+/** Formats a table with right-aligned numbers. Returns `none` if there are no rows. */
 export function table(
 	headers: readonly string[],
 	rows: readonly (readonly Cell[])[],
@@ -42,8 +42,8 @@ export function table(
 }
 
 /**
- * `name: value` lines with the values aligned, and broken between words where they would leave the terminal.
- * @param columns of the terminal; undefined where there is none
+ * Formats aligned `name: value` lines and wraps long values between words.
+ * @param columns the terminal's width, or undefined without a terminal
  */
 export function fields(
 	entries: readonly (readonly [string, Cell])[],
@@ -77,7 +77,7 @@ export function csvText(rows: readonly (readonly CsvValue[])[]): string {
 	return rows.map((row) => csvLine(row.map(shown))).join("\r\n");
 }
 
-/** Four significant digits, for people. */
+/** Rounds to significant digits for display. */
 export function figure(value: number | undefined, digits = 4): string | undefined {
 	return value === undefined ? undefined : Number(value.toPrecision(digits)).toString();
 }
@@ -87,7 +87,9 @@ export function timeText(isoTime: string): string {
 	return `${isoTime.slice(0, 10)} ${isoTime.slice(11, 16)}Z`;
 }
 
-/** Rounds count from 0 on the wire and in files, and from 1 for people. */
+/**
+ * Returns the round number to display. Rounds count from 0 on the wire and in files, and from 1 in output.
+ */
 export function peoplesRound({ round }: { readonly round: number }): number {
 	return round + 1;
 }
@@ -103,7 +105,7 @@ export function bytesText(sizeBytes: number): string {
 	return `${(sizeBytes / 1024 ** exponent).toFixed(1)} ${["KiB", "MiB", "GiB", "TiB"][exponent - 1]}`;
 }
 
-/** The start of a long id: enough for every command that takes one. */
+/** Returns an ID prefix that every command accepts in place of the full ID. */
 export function shortId(id: string): string {
 	return id.slice(0, 12);
 }

@@ -1,4 +1,7 @@
-/** `althing compliance attest|withdraw|profile|exclude|include|agreement|review` */
+/**
+ * `althing compliance attest|withdraw|profile|exclude|include|agreement|review`: records declarations in the
+ * audit log.
+ */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import type { Command } from "commander";
@@ -21,9 +24,9 @@ export function registerDeclarations(compliance: Command, bind: Bind): void {
 function registerAttestations(compliance: Command, bind: Bind): void {
 	bind<DocumentOptions & { role: string; expires?: string }>(
 		withDocument(compliance.command("attest <attestation>"))
-			.description("attest a statement of a control, such as GDPR-01-a")
-			.requiredOption("--role <role>", "in which you attest, as `status CONTROL` names it")
-			.option("--expires <time>", "earlier than the catalog asks", parseTime),
+			.description("attest to a control's statement, such as GDPR-01-a")
+			.requiredOption("--role <role>", "role in which you attest, as shown by `status CONTROL`")
+			.option("--expires <time>", "expire earlier than the catalog's term", parseTime),
 		async ({ client, out }, [attestation = ""], options) => {
 			const given = {
 				attestation,
@@ -36,7 +39,7 @@ function registerAttestations(compliance: Command, bind: Bind): void {
 	);
 
 	bind(
-		compliance.command("withdraw <attestation>").description("take an attestation back"),
+		compliance.command("withdraw <attestation>").description("withdraw an attestation"),
 		async ({ client, out }, [attestation = ""]) => {
 			out.result(await (await client()).call("compliance.withdraw", { attestation }), attestationText);
 		},
@@ -44,8 +47,8 @@ function registerAttestations(compliance: Command, bind: Bind): void {
 
 	bind<DocumentOptions & { through: number }>(
 		withDocument(compliance.command("review"))
-			.description("declare alarms, crashes and bursts of failed calls reviewed")
-			.requiredOption("--through <index>", "the last entry of the audit log that was reviewed", parseInteger),
+			.description("record that alarms, crashes and bursts of failed calls were reviewed")
+			.requiredOption("--through <index>", "last audit log entry that was reviewed", parseInteger),
 		async ({ client, out }, _, options) => {
 			const given = { through: options.through, ...(await hashed(options)) };
 			out.result(await (await client()).call("compliance.review", given), declaredText);
@@ -57,11 +60,14 @@ function registerOrganization(compliance: Command, bind: Bind): void {
 	bind<ParamsOf<"compliance.profile">>(
 		compliance
 			.command("profile")
-			.description("declare who the organization is")
-			.requiredOption("--name <name>", "its legal name")
-			.requiredOption("--country <code>", "ISO 3166-1, such as DE")
-			.requiredOption("--roles <roles...>", "such as controller, processor, covered_entity, business")
-			.requiredOption("--contact <contact>", "of the office for privacy, not of a person"),
+			.description("record the organization's legal profile")
+			.requiredOption("--name <name>", "legal name")
+			.requiredOption("--country <code>", "ISO 3166-1 country code, such as DE")
+			.requiredOption(
+				"--roles <roles...>",
+				"legal roles, such as controller, processor, covered_entity or business",
+			)
+			.requiredOption("--contact <contact>", "contact details of the privacy office, not of an individual"),
 		async ({ client, out }, _, { name, country, roles, contact }) => {
 			out.result(
 				await (await client()).call("compliance.profile", { name, country, roles, contact }),
@@ -73,8 +79,8 @@ function registerOrganization(compliance: Command, bind: Bind): void {
 	bind<{ reason: string }>(
 		compliance
 			.command("exclude <subject>")
-			.description("declare a law, or a control with a condition, not applicable")
-			.requiredOption("--reason <reason>", "shown in every report"),
+			.description("mark a law or a conditional control as not applicable")
+			.requiredOption("--reason <reason>", "justification, shown in every report"),
 		async ({ client, out }, [subject = ""], { reason: excludedBecause }) => {
 			out.result(
 				await (await client()).call("compliance.applicability", { subject, excludedBecause }),
@@ -84,7 +90,7 @@ function registerOrganization(compliance: Command, bind: Bind): void {
 	);
 
 	bind(
-		compliance.command("include <subject>").description("declare a law or a control applicable again"),
+		compliance.command("include <subject>").description("mark a law or control as applicable again"),
 		async ({ client, out }, [subject = ""]) => {
 			out.result(await (await client()).call("compliance.applicability", { subject }), declaredText);
 		},
@@ -92,11 +98,11 @@ function registerOrganization(compliance: Command, bind: Bind): void {
 
 	bind<DocumentOptions & { country: string; from: string; expires: string; transferInstrument?: string }>(
 		withDocument(compliance.command("agreement <member>"))
-			.description("file the contract with another member")
-			.requiredOption("--country <code>", "the member's; ISO 3166-1, such as DE")
-			.requiredOption("--from <time>", "when it came into force", parseTime)
-			.requiredOption("--expires <time>", "when it ends", parseTime)
-			.option("--transfer-instrument <text>", "what permits transfers there, outside the EEA"),
+			.description("record a contract with another member")
+			.requiredOption("--country <code>", "the member's ISO 3166-1 country code, such as DE")
+			.requiredOption("--from <time>", "effective date", parseTime)
+			.requiredOption("--expires <time>", "expiration date", parseTime)
+			.option("--transfer-instrument <text>", "legal instrument for transfers outside the EEA"),
 		async ({ client, out }, [member = ""], options) => {
 			const { country, from: validFrom, expires: expiresAt, transferInstrument } = options;
 			const given = { member, country, validFrom, expiresAt, transferInstrument, ...(await hashed(options)) };
@@ -107,7 +113,7 @@ function registerOrganization(compliance: Command, bind: Bind): void {
 
 function withDocument(command: Command): Command {
 	return command
-		.requiredOption("--document <file>", "that backs it; only its SHA-256 goes to the node")
+		.requiredOption("--document <file>", "supporting document; only its SHA-256 hash is sent to the node")
 		.option("--reference <text>", "where the document is kept");
 }
 
@@ -122,5 +128,5 @@ async function hashed({ document, reference }: DocumentOptions) {
 }
 
 function declaredText({ entry }: { entry: number }): string {
-	return `Entry ${entry} of the audit log has it.`;
+	return `Recorded as audit log entry ${entry}.`;
 }

@@ -1,4 +1,7 @@
-/** `althing compliance processing|request|models|erase|retrain`: what a privacy officer enters, and erasure. */
+/**
+ * `althing compliance processing|request|models|erase|retrain`: records of processing, data subject requests
+ * and erasure.
+ */
 import { Argument, type Command, Option } from "commander";
 import {
 	LAWS,
@@ -30,7 +33,7 @@ import { fields, shortId, table } from "../common/text.ts";
 export function registerRegisters(compliance: Command, bind: Bind): void {
 	registerProcessing(compliance, bind);
 	registerRequests(
-		compliance.command("request").description("requests of individuals, and their deadlines"),
+		compliance.command("request").description("track data subject requests and their deadlines"),
 		bind,
 	);
 	registerErasure(compliance, bind);
@@ -44,18 +47,22 @@ function registerProcessing(compliance: Command, bind: Bind): void {
 		compliance
 			.command("processing <dataset>")
 			.description(
-				"show or state why a data set is processed; what is stated stays in the log, so name no person",
+				"show or update a dataset's record of processing; entries are permanent, so do not name individuals",
 			)
-			.option("--purpose <text>", "what it is processed for")
-			.addOption(oneOf("--legal-basis <basis>", "of GDPR Article 6", LEGAL_BASES))
-			.option("--subjects <list>", "categories of people, with commas between them", list)
-			.option("--categories <list>", "categories of data", list)
-			.option("--special-categories <list>", "such as health; or none", list)
-			.addOption(oneOf("--special-condition <condition>", "of GDPR Article 9", SPECIAL_CONDITIONS))
-			.option("--retain-until <date>", "the last day on which it may be kept, as 2030-12-31")
-			.option("--transfers <text>", "to third countries, with their safeguards; or none")
-			.addOption(oneOf("--hipaa-permission <permission>", "what permits its disclosure", HIPAA_PERMISSIONS))
-			.option("--sponsor <text>", "name, address and telephone number of the research's sponsor"),
+			.option("--purpose <text>", "purpose of the processing")
+			.addOption(oneOf("--legal-basis <basis>", "legal basis under GDPR Article 6", LEGAL_BASES))
+			.option("--subjects <list>", "comma-separated categories of data subjects", list)
+			.option("--categories <list>", "comma-separated categories of data", list)
+			.option("--special-categories <list>", "special categories of data, such as health, or none", list)
+			.addOption(
+				oneOf("--special-condition <condition>", "condition under GDPR Article 9", SPECIAL_CONDITIONS),
+			)
+			.option("--retain-until <date>", "last day of the retention period, e.g. 2030-12-31")
+			.option("--transfers <text>", "transfers to third countries and their safeguards, or none")
+			.addOption(
+				oneOf("--hipaa-permission <permission>", "HIPAA permission for the disclosure", HIPAA_PERMISSIONS),
+			)
+			.option("--sponsor <text>", "name, address and telephone number of the research sponsor"),
 		async ({ client, out }, [dataset = ""], options) => {
 			const node = await client();
 			const given = STATEMENT_KEYS.filter((key) => options[key] !== undefined);
@@ -74,11 +81,13 @@ function registerRequests(request: Command, bind: Bind): void {
 	bind<{ law: Law; received?: string; dataset?: string }>(
 		request
 			.command("open")
-			.description("enter a request; the node gives it a reference, and learns nothing of the person")
-			.addArgument(new Argument("<right>", "what is asked for").choices(RIGHTS))
-			.addOption(new Option("--law <law>", "under which it is made").choices(LAWS).makeOptionMandatory())
-			.option("--received <date>", "when it arrived, as 2026-12-31 (default: today)")
-			.option("--dataset <name>", "the data set that it concerns"),
+			.description("record a request; the node assigns a reference and stores nothing about the person")
+			.addArgument(new Argument("<right>", "right being exercised").choices(RIGHTS))
+			.addOption(
+				new Option("--law <law>", "law under which the request is made").choices(LAWS).makeOptionMandatory(),
+			)
+			.option("--received <date>", "date received, e.g. 2026-12-31 (default: today)")
+			.option("--dataset <name>", "dataset that the request concerns"),
 		async ({ client, out }, [right], { law, received, dataset }) => {
 			const opened = await (await client()).call("request.open", {
 				law,
@@ -93,31 +102,36 @@ function registerRequests(request: Command, bind: Bind): void {
 		},
 	);
 	bind(
-		request.command("extend <reference>").description("extend its time, once and as far as the law allows"),
+		request.command("extend <reference>").description("extend the deadline once, as far as the law allows"),
 		async ({ client, out }, [reference = ""]) => {
 			const extended = await (await client()).call("request.extend", { reference });
 			out.result(
 				extended,
-				({ dueOn }) => `${reference} is now due on ${dueOn}. Tell the person why, before the first deadline.`,
+				({ dueOn }) =>
+					`${reference} is now due on ${dueOn}. Notify the person of the reason before the original deadline.`,
 			);
 		},
 	);
 	bind<{ outcome: NonNullable<RequestRecord["outcome"]> }>(
 		request
 			.command("close <reference>")
-			.description("enter that it was answered today")
-			.addOption(new Option("--outcome <outcome>", "how").choices(REQUEST_OUTCOMES).makeOptionMandatory()),
+			.description("record that a request was answered today")
+			.addOption(
+				new Option("--outcome <outcome>", "how the request was resolved")
+					.choices(REQUEST_OUTCOMES)
+					.makeOptionMandatory(),
+			),
 		async ({ client, out }, [reference = ""], { outcome }) => {
 			const closed = await (await client()).call("request.close", { reference, outcome });
 			out.result(closed, ({ standing }) => `${reference} was ${words(standing)}.`);
 		},
 	);
 	bind(
-		request.command("ls").description("list them, the earliest deadline first"),
+		request.command("ls").description("list requests, earliest deadline first"),
 		async ({ client, out }) => {
 			out.result(await (await client()).call("request.list", {}), ({ requests }) =>
 				table(
-					["REFERENCE", "LAW", "RIGHT", "DATA SET", "RECEIVED", "DUE", "STANDING"],
+					["REFERENCE", "LAW", "RIGHT", "DATASET", "RECEIVED", "DUE", "STANDING"],
 					requests.map((one) => [
 						one.reference,
 						one.law,
@@ -127,7 +141,7 @@ function registerRequests(request: Command, bind: Bind): void {
 						one.dueOn,
 						words(one.standing),
 					]),
-					"No request has been entered.",
+					"No requests.",
 					out.colors.bold,
 				),
 			);
@@ -137,7 +151,7 @@ function registerRequests(request: Command, bind: Bind): void {
 
 function registerErasure(compliance: Command, bind: Bind): void {
 	bind(
-		compliance.command("models <dataset>").description("list the models and results that contain a data set"),
+		compliance.command("models <dataset>").description("list the models and results derived from a dataset"),
 		async ({ client, out }, [dataset = ""]) => {
 			out.result(await (await client()).call("erasure.list", { dataset }), ({ jobs }) =>
 				affectedTable(jobs, out),
@@ -147,8 +161,8 @@ function registerErasure(compliance: Command, bind: Bind): void {
 	bind<{ request?: string; shared?: true }>(
 		compliance
 			.command("erase <dataset>")
-			.description("withdraw a data set and stop its jobs; its file and the models are not deleted")
-			.option("--request <reference>", "the request that this answers")
+			.description("withdraw a dataset and stop its jobs; does not delete its file or the models")
+			.option("--request <reference>", "data subject request that this fulfills")
 			.option("--shared", "also withdraw the datasets that share its budget and hold other records"),
 		async ({ client, out }, [dataset = ""], { request, shared }) => {
 			out.result(
@@ -156,11 +170,11 @@ function registerErasure(compliance: Command, bind: Bind): void {
 				({ removed, stopped, jobs }) =>
 					[
 						fields([
-							["data sets removed", listText(removed)],
+							["datasets removed", listText(removed)],
 							["jobs stopped", listText(stopped.map(shortId))],
 						]),
 						affectedTable(jobs, out),
-						"Erase the records at their source, and add what remains under the same name, if anything.\nThen `althing compliance retrain JOB` for each model, from the top. Tell who holds the old ones.",
+						"Erase the records at their source, and register any remaining records under the same name.\nThen run `althing compliance retrain JOB` for each model, in the order listed. Notify the holders of the old models.",
 					].join("\n\n"),
 			);
 		},
@@ -169,11 +183,11 @@ function registerErasure(compliance: Command, bind: Bind): void {
 		compliance
 			.command("retrain <job>")
 			.description(
-				"propose a job again, without the withdrawn records; it is charged like any job. The policy may require a second person to run the same command",
+				"resubmit a job without the withdrawn records, charged like any job; the policy may require a second person to run the same command",
 			)
 			.option(
 				"--start <model>",
-				"a model's hash, or random (default: the job's start, or what has replaced that)",
+				"starting model: a hash or random (default: the job's starting model or its replacement)",
 			),
 		async ({ client, out }, [job = ""], { start }) => {
 			out.result(
@@ -181,7 +195,7 @@ function registerErasure(compliance: Command, bind: Bind): void {
 				({ job: { id }, withOwnRecords }) =>
 					withOwnRecords
 						? `Proposed, with the records that are registered now: \`althing job watch ${shortId(id)}\`.`
-						: `Proposed as job ${shortId(id)}. This organization has no such records now: the other members train, if they are enough, and hold the new model.`,
+						: `Proposed as job ${shortId(id)}. This organization no longer has such records. If enough other members remain, they train and hold the new model.`,
 			);
 		},
 	);
@@ -198,7 +212,7 @@ function affectedTable(jobs: readonly Omit<AffectedJob, "entries">[], out: Outpu
 			one.heldBy.length,
 			one.retraining && `${shortId(one.retraining.job)} ${one.retraining.state}`,
 		]),
-		"No job has read it.",
+		"No job has used this dataset.",
 		out.colors.bold,
 	);
 }

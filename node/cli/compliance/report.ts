@@ -1,4 +1,6 @@
-/** `althing compliance report|verify` */
+/**
+ * `althing compliance report|verify`: writes a compliance report and verifies one against an exported log.
+ */
 
 import { existsSync } from "node:fs";
 import { open, readFile, writeFile } from "node:fs/promises";
@@ -32,29 +34,41 @@ export function registerReport(compliance: Command, bind: Bind): void {
 	bind(
 		compliance
 			.command("report")
-			.description("write controls and registers to a file, for people or for programs")
-			.addOption(new Option("--law <law...>", "by default all").choices(LAWS))
+			.description("write a report of controls and registers")
+			.addOption(new Option("--law <law...>", "laws to cover (default: all)").choices(LAWS))
 			.addOption(
-				new Option("--format <format>", "by default as --output ends, or html").choices(REPORT_FORMATS),
+				new Option(
+					"--format <format>",
+					"file format (default: from the --output extension, or html); in oscal, only passed checks count as satisfied",
+				).choices(REPORT_FORMATS),
 			)
 			.addOption(
-				new Option("--table <table>", "one table, as CSV").choices(CSV_TABLES).implies({ format: "csv" }),
+				new Option("--table <table>", "export one table as CSV")
+					.choices(CSV_TABLES)
+					.implies({ format: "csv" }),
 			)
-			.option("--job <job>", "for one job")
-			.option("--account <account>", "for a data set, or an account with all below it")
-			.option("--federation <federation>", "for the jobs of a federation")
-			.option("--from <time>", "from this time on", parseTime)
-			.option("--to <time>", "before this time", parseTime)
-			.option("--entries <count>", "of the log's first so many entries, to make a report again", parseInteger)
-			.option("--output <file>", "where to write; by default here")
-			.option("--force", "replace the file"),
+			.option("--job <job>", "limit to one job")
+			.option("--account <account>", "limit to a dataset, or to an account and its descendants")
+			.option("--federation <federation>", "limit to one federation's jobs")
+			.option("--from <time>", "start of the period", parseTime)
+			.option("--to <time>", "end of the period (exclusive)", parseTime)
+			.option(
+				"--entries <count>",
+				"use only this many initial log entries, to reproduce an earlier report byte for byte",
+				parseInteger,
+			)
+			.option("--output <file>", "output file (default: in the current directory)")
+			.option("--force", "overwrite an existing file"),
 		report,
 	);
 	bind(
 		compliance
 			.command("verify <report> <bundle>")
-			.description("check a report against an exported log, with no node. Exit code 1 if it does not hold")
-			.requiredOption("--policy <file>", "the keys that you trust, from `althing audit policy`"),
+			.description("verify a report against an exported log, offline; exit code 1 on failure")
+			.requiredOption(
+				"--policy <file>",
+				"policy file with the keys that you trust, from `althing audit policy`",
+			),
 		verify,
 	);
 }
@@ -64,7 +78,7 @@ async function report({ client, out }: Session, _: string[], options: ReportOpti
 	const format =
 		options.format ??
 		REPORT_FORMATS.findLast((one) => output?.toLowerCase().endsWith(`.${FILE_TYPES[one].ending}`));
-	// Before the node enters a report that nobody gets.
+	// Check first, so that the node does not log a report that is never delivered.
 	if (output !== undefined && !force && existsSync(output)) throw unwritable(output, "EEXIST");
 	const asked = { laws: law, format, table, job, account, federation, from, to, logSize: entries };
 	const { base64, name, ...made } = await (await client()).call("compliance.report", asked);
@@ -73,13 +87,15 @@ async function report({ client, out }: Session, _: string[], options: ReportOpti
 		({ code }) => Promise.reject(unwritable(file, code)),
 	);
 	out.result({ file, ...made }, ({ logSize }) =>
-		printable(`Wrote ${file}. With --entries ${logSize} the same options give the same bytes.`),
+		printable(`Wrote ${file}. To reproduce it exactly, use the same options with --entries ${logSize}.`),
 	);
 }
 
 function unwritable(path: string, reason: string): AlthingError {
 	return reason === "EEXIST"
-		? new AlthingError("usage.file_exists", `${path} exists. Choose another --output, or --force.`, { path })
+		? new AlthingError("usage.file_exists", `${path} exists. Choose another --output, or pass --force.`, {
+				path,
+			})
 		: new AlthingError("usage.unwritable_file", `Cannot write ${path}: ${reason}.`, { path });
 }
 
@@ -105,7 +121,7 @@ async function verify(
 				[
 					"cosigned by",
 					log.witnesses === 0
-						? "nobody: the log's owner could have rewritten it"
+						? "no witness, so the log's owner could have rewritten it"
 						: `${log.witnesses} of ${policy.witnesses.size}`,
 				],
 			]),
@@ -113,7 +129,7 @@ async function verify(
 	);
 }
 
-/** A table does not show that it was narrowed, and would pass for the whole register. */
+/** Describes the report's scope. A filtered table could otherwise pass for the whole register. */
 function scopeText(scope: Scope): string {
 	const limits = Object.entries(scope).map(([key, value]) => `--${key} ${value}`);
 	return limits.length === 0 ? "the whole node" : `only ${limits.join(" ")}`;

@@ -1,4 +1,4 @@
-/** `althing compliance status|records` */
+/** `althing compliance status|records`: prints the state of the controls and the records behind them. */
 import { Argument, type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
@@ -14,13 +14,13 @@ export function registerStatus(compliance: Command, bind: Bind): void {
 	bind<Scope & { law?: Law }>(
 		compliance
 			.command("status [control]")
-			.description("where the controls stand, or one with its evidence; exit code 1 if a check failed")
-			.addOption(new Option("--law <law>", "of one law alone").choices(LAWS))
-			.option("--job <job>", "for one job")
-			.option("--account <account>", "for a data set, or an account with all below it")
-			.option("--federation <federation>", "for the jobs of a federation")
-			.option("--from <time>", "from this time on", parseTime)
-			.option("--to <time>", "before this time", parseTime),
+			.description("show the state of all controls, or one with its evidence; exit code 1 if a check failed")
+			.addOption(new Option("--law <law>", "limit to one law").choices(LAWS))
+			.option("--job <job>", "limit to one job")
+			.option("--account <account>", "limit to a dataset, or to an account and its descendants")
+			.option("--federation <federation>", "limit to one federation's jobs")
+			.option("--from <time>", "start of the period", parseTime)
+			.option("--to <time>", "end of the period (exclusive)", parseTime),
 		async ({ client, out }, [id], { law, job, account, federation, from, to }) => {
 			const asked = { laws: law && [law], job, account, federation, from, to };
 			const assessment = await (await client()).call("compliance.status", asked);
@@ -41,9 +41,9 @@ export function registerStatus(compliance: Command, bind: Bind): void {
 	bind<{ job?: string }>(
 		compliance
 			.command("records")
-			.description("print the records that the node keeps; with --json, one on each line")
+			.description("print the node's compliance records; with --json, one per line")
 			.addArgument(new Argument("<kind>").choices(RECORD_KINDS))
-			.option("--job <job>", "of one job"),
+			.option("--job <job>", "limit to one job"),
 		async ({ client, out }, [kind], { job }) => {
 			const node = await client();
 			let after: string | undefined;

@@ -1,4 +1,4 @@
-/** Assessments for terminals. */
+/** Formats compliance assessments for the terminal. */
 
 import { CONTROL_STATES } from "../../../src/audit/declarations/laws.ts";
 import {
@@ -17,7 +17,7 @@ export function assessmentText({ laws, logSize, asOf, integrity }: Assessment, h
 	return [
 		...laws.map((law) => lawText(law, heading)),
 		...(integrity.verified ? [] : [`The audit log fails verification: ${printable(integrity.problem)}`]),
-		`By ${logSize} entries of the audit log${asOf === null ? "" : `, as of ${timeText(asOf)}`}. This is evidence, not a legal verdict.\nFindings and what to do: althing compliance status CONTROL`,
+		`Based on ${logSize} audit log entries${asOf === null ? "" : `, as of ${timeText(asOf)}`}. This is evidence, not a legal verdict.\nFindings and what to do: althing compliance status CONTROL`,
 	].join("\n\n");
 }
 

@@ -1,4 +1,4 @@
-/** Registers a data set from the command line. */
+/** Registers a dataset from the command line. */
 import { setTimeout } from "node:timers/promises";
 import type { JsonObject } from "../../api/common.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
@@ -8,7 +8,7 @@ import type { ParamsOf } from "../../rpc/methods/index.ts";
 const POLL_MS = 250;
 
 /**
- * What `--description` names: a schema of the catalog, or a file.
+ * Resolves `--schema` to a catalog name or the contents of a schema file.
  * @throws AlthingError as `readSchemaFile`
  */
 export async function namedDescription(option: string): Promise<string | JsonObject> {
@@ -17,7 +17,10 @@ export async function namedDescription(option: string): Promise<string | JsonObj
 	return (await readSchemaFile(option)).written;
 }
 
-/** Resolves when the records are read. @param onLong called when that takes so long that it may be left alone */
+/**
+ * Registers a dataset and resolves when the node has read its records.
+ * @param onLong called if the node continues reading in the background
+ */
 export async function addDataset(
 	node: RpcClient,
 	request: ParamsOf<"data.add">,

@@ -1,4 +1,4 @@
-/** `althing data describe`: looks into a file, asks on a terminal, and writes the description down. */
+/** `althing data describe`: inspects a file, prompts on a terminal and writes a draft schema. */
 import { writeFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { createInterface } from "node:readline/promises";
@@ -25,8 +25,8 @@ export interface DescribeOptions {
 }
 
 /**
- * @returns the text, which is in `output` too where that is given, and whether anything is left to fill in
- * @throws AlthingError `data.*` of the file, `usage.no_such_column`, `usage.file_exists`
+ * Returns the draft schema and whether it is complete. Also writes it to `output`, if given.
+ * @throws AlthingError `data.*`, `usage.no_such_column`, `usage.file_exists`
  */
 export async function describeFile(
 	path: string,
@@ -55,7 +55,7 @@ export async function describeFile(
 	});
 	if (output !== undefined)
 		await writeFile(output, text, { flag: force ? "w" : "wx" }).catch((cause: NodeJS.ErrnoException) => {
-			const why = cause.code === "EEXIST" ? "it exists; --force replaces it" : cause.code;
+			const why = cause.code === "EEXIST" ? "it exists. Pass --force to overwrite it" : cause.code;
 			throw new AlthingError("usage.file_exists", `${output} cannot be written: ${why}.`, { path: output });
 		});
 	return { text, isComplete: openIn(parse(text)).length === 0 };
@@ -79,7 +79,7 @@ export async function describeFile(
 	}
 }
 
-/** A file's name as a description may have it. */
+/** Derives a valid schema name from a file name. */
 function nameFrom(path: string): string {
 	const [stem = ""] = basename(path).split(".");
 	const name = stem

@@ -1,4 +1,4 @@
-/** Asks a person what a data description needs to know, column by column. */
+/** Prompts for a dataset's schema, column by column. */
 import type { ColumnLook } from "../../data/describing/fileLook.ts";
 import {
 	type ColumnChoice,
@@ -12,7 +12,10 @@ export type Ask = (question: string) => Promise<string>;
 
 const KINDS = ["number", "category", "yes-no", "date", "ignore"] as const;
 
-/** What is left open stays to be filled in the file. @param label that was chosen already */
+/**
+ * Prompts for each column. Skipped answers remain as placeholders in the file.
+ * @param label the label column, if already chosen
+ */
 export async function askDescription(
 	name: string,
 	looks: readonly ColumnLook[],
@@ -20,7 +23,7 @@ export async function askDescription(
 	label?: string,
 ): Promise<DescriptionChoice> {
 	await ask(
-		"What you answer becomes public with the description: everybody in the federation reads it, and models carry it.\nAnswer from what is publicly known of each quantity, never by looking at the records. Enter leaves a question open. [Enter] ",
+		"Your answers become public: every member of the federation can read the schema, and models include it.\nAnswer from public knowledge, never by looking at the records. Press Enter to skip a question. [Enter] ",
 	);
 	const told = await labelOf(looks, ask, label);
 	const columns: ColumnChoice[] = [];
@@ -36,15 +39,15 @@ async function labelOf(
 	const likely = chosen ?? likelyLabel(looks)?.name ?? "";
 	const column =
 		chosen ??
-		(await until(ask, `What are models to tell: which column is the label? [${likely}] `, (answer) =>
+		(await until(ask, `Which column is the label that models will predict? [${likely}] `, (answer) =>
 			looks.some((look) => look.name === (answer || likely)) ? answer || likely : undefined,
 		));
 	const look = looks.find((one) => one.name === column);
 	if (look?.isMeasured) {
-		const bounds = await boundsOf(ask, `${column}: least and largest value that counts`);
+		const bounds = await boundsOf(ask, `${column}: minimum and maximum`);
 		return { kind: "number", column, bounds };
 	}
-	const classes = await textsOf(ask, `${column}: all classes, as files write them, separated by commas: `);
+	const classes = await textsOf(ask, `${column}: all classes as written in the files, separated by commas: `);
 	return {
 		kind: "class",
 		column,
@@ -64,20 +67,16 @@ async function columnOf({ name, kind, hasGaps, words }: ColumnLook, ask: Ask): P
 	if (chosen === "number") {
 		const known = unitIn(name);
 		const unit = (await ask(`  unit? [${known ?? "none"}] `)).trim() || known;
-		const bounds = await boundsOf(ask, "  least and largest value that counts");
+		const bounds = await boundsOf(ask, "  minimum and maximum");
 		return { ...column, unit, bounds, missing: await missingOf(ask, hasGaps, Number, Number.isFinite) };
 	}
 	if (chosen === "date") {
-		const bounds = await until(
-			ask,
-			"  first and last date that count (1920-01-01 2030-12-31): ",
-			(answer) => {
-				const dates = answer.split(/[\s,]+/).filter((part) => part !== "");
-				const [first = "", last = ""] = dates;
-				if (dates.length === 0) return [];
-				return isDate(first) && isDate(last) && first < last ? [first, last] : undefined;
-			},
-		);
+		const bounds = await until(ask, "  earliest and latest date (1920-01-01 2030-12-31): ", (answer) => {
+			const dates = answer.split(/[\s,]+/).filter((part) => part !== "");
+			const [first = "", last = ""] = dates;
+			if (dates.length === 0) return [];
+			return isDate(first) && isDate(last) && first < last ? [first, last] : undefined;
+		});
 		return {
 			...column,
 			bounds: bounds.length === 0 ? undefined : (bounds as [string, string]),
@@ -105,18 +104,21 @@ async function boundsOf(ask: Ask, question: string): Promise<readonly [number, n
 	return bounds.length === 0 ? undefined : (bounds as [number, number]);
 }
 
-/** Nothing is asked where no cell is empty: another site's may be, and its operator is told. */
+/**
+ * Prompts for a fill value only if this file has empty cells. Another organization's node reports its own
+ * gaps to its operator.
+ */
 async function missingOf<Value extends string | number>(
 	ask: Ask,
 	hasGaps: boolean,
 	read: (text: string) => Value,
 	isValid: (value: Value) => boolean,
-	what = "a usual value",
+	what = "a typical value",
 ): Promise<Value | null> {
 	if (!hasGaps) return null;
 	return await until(
 		ask,
-		`  some cells are empty: ${what} that stands for them; Enter refuses such records: `,
+		`  some cells are empty. Type ${what} to fill them with, or press Enter to reject such records: `,
 		(answer) => {
 			if (answer === "") return null;
 			const value = read(answer);
@@ -131,13 +133,13 @@ async function textsOf(ask: Ask, question: string): Promise<readonly string[] | 
 	return given.length === 0 ? undefined : given;
 }
 
-/** Asks until the answer means something. */
+/** Repeats a prompt until the answer is valid. */
 async function until<Value>(
 	ask: Ask,
 	question: string,
 	read: (answer: string) => Value | undefined,
 ): Promise<Value> {
-	for (let asked = question; ; asked = `  that cannot be used. ${question.trim()} `) {
+	for (let asked = question; ; asked = `  invalid answer. ${question.trim()} `) {
 		const value = read((await ask(asked)).trim());
 		if (value !== undefined) return value;
 	}

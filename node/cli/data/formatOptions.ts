@@ -1,4 +1,4 @@
-/** The flags that state how a file writes its cells, for every command that reads one. */
+/** The cell format flags, shared by every command that reads a data file. */
 import { Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
@@ -24,7 +24,10 @@ export function formatOption(key: keyof FormatFlags): Option {
 	);
 }
 
-/** @throws AlthingError `usage.invalid` for a value that its flag does not take */
+/**
+ * Parses the format flags.
+ * @throws AlthingError `usage.invalid` for an invalid value
+ */
 export async function statedByFlags(flags: FormatFlags): Promise<StatedFormats> {
 	// Loaded here, so that other commands start without them.
 	const { columnFormatSchema } = await import("../../../src/data/features/columnFormat.ts");

@@ -10,13 +10,13 @@ type Subject = { readonly job: string } | { readonly spec: JsonObject };
 
 export const ACCEPT_KEYS = [
 	"--accept-keys",
-	"continue although nearly all keys here are unreadable",
+	"continue even if nearly all local keys are unreadable",
 ] as const;
 
 export const UNUSABLE_KEYS = {
 	code: "psi.unusable_keys",
 	message:
-		"Nearly all keys here cannot be read as the job states, so it would match almost nobody. Correct the file or the job's `keys`, or continue with --accept-keys.",
+		"Nearly all local keys cannot be read in the format that the job specifies, so almost no records would match. Correct the file or the job's `keys`, or continue with --accept-keys.",
 } as const;
 
 /** @returns undefined if the job compares no keys here, the caller's role gets no report, or the report fails */
@@ -67,7 +67,7 @@ export function keyReportText(report: KeyReport): string {
 		`Keys of ${records} records here: ${readable} readable, ${missing} missing, ${shortened} shortened, ${unreadable} unreadable.`,
 		table(["FIELD", "RECORDS", "WRITTEN LIKE", "READ AS"], rows, ""),
 		`Distinct keys that normalization merges with another: ${merged}${among}${pairs.join("")}.`,
-		shortened > 0 && "Shortened keys have lost digits and match nobody. Export the column as text.",
+		shortened > 0 && "Shortened keys have lost digits and cannot match. Export the column as text.",
 		...report.warnings.map(({ code, message }) => `Warning: ${printable(message)} (${code})`),
 		!report.isUsable && "Warning: nearly all keys, or nearly all values of one field, cannot be read.",
 	]

@@ -8,9 +8,9 @@ import { FILL, openIn, withMiddles } from "../../data/describing/proposal.ts";
 import { readInput } from "../common/inputFile.ts";
 
 /**
- * @returns the checked schema, and the same as the file has it, for the RPC
- * @throws AlthingError `usage.unreadable_file`, `data.bad_description`, and `usage.open_description` for a proposal of
- *   `data describe` that nobody has completed
+ * Returns the validated schema, and its original form for the RPC.
+ * @throws AlthingError `usage.unreadable_file`, `data.bad_description`, or `usage.open_description` for an
+ *   incomplete draft from `data describe`
  */
 export async function readSchemaFile(
 	path: string,

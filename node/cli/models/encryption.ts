@@ -1,4 +1,7 @@
-/** `althing model seal` and `open`: files are encrypted and decrypted here; the node is asked for keys alone. */
+/**
+ * `althing model encrypt` and `decrypt`. Files are encrypted and decrypted in this process; the node only
+ * supplies keys.
+ */
 import { createReadStream, existsSync } from "node:fs";
 import { mkdir, open, rename, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
@@ -18,7 +21,7 @@ import {
 } from "../../threshold/encryptedFile.ts";
 import type { WrittenFile } from "./modelExport.ts";
 
-/** What is to be sealed, one file after another. */
+/** One of the files to encrypt. */
 interface Content {
 	readonly name: string;
 	readonly sizeBytes: number;
@@ -28,8 +31,8 @@ interface Content {
 const POLL_MS = 1_000;
 
 /**
- * Seals a file, or the files of a job's model, to the federation.
- * @param request.what path of a file, or a job
+ * Encrypts a file, or the files of a job's model, to the federation's threshold key.
+ * @param request.what a file path or a job
  * @throws AlthingError `keys.none`, `model.file_exists`, `model.not_found`, `usage.bad_file`
  */
 export async function sealToFederation(
@@ -45,7 +48,10 @@ export async function sealToFederation(
 	const { what, format, note, replace } = request;
 	const { key } = await client.call("keys.show", {});
 	if (key === null)
-		throw new AlthingError("keys.none", "The federation has no key yet; `althing keys show` tells when.");
+		throw new AlthingError(
+			"keys.none",
+			"The federation has no key yet. Run `althing keys show` for details.",
+		);
 	const { id } = await client.call("federation.show", {});
 	const isFile = existsSync(what);
 	const content = isFile ? [await fileContent(what)] : await modelContent(client, what, format);
@@ -67,9 +73,9 @@ export async function sealToFederation(
 }
 
 /**
- * Has a sealed file opened and writes what is in it. Ending the command leaves the request standing: the next one
- * goes on with it.
- * @param request.onProgress called when something has changed
+ * Requests threshold decryption of a file and writes its contents. The request outlives the command, so
+ * running it again resumes.
+ * @param request.onProgress called when the request's state changes
  * @throws AlthingError `opening.refused`, `opening.timeout`, `model.file_exists`, `seal.*`
  */
 export async function openSealed(
@@ -135,9 +141,12 @@ async function keyOf(
 		told = text;
 		if (key !== undefined) return fromHex(key);
 		if (view.state === "refused")
-			throw new AlthingError("opening.refused", view.reason ?? "Too many organizations refuse.");
+			throw new AlthingError(
+				"opening.refused",
+				view.reason ?? "Too many organizations rejected the request.",
+			);
 		if (Date.now() >= endMs) {
-			const message = `${view.agreed.length} of ${view.needed} organizations have agreed so far. The request stands: run the command again to go on.`;
+			const message = `${view.agreed.length} of ${view.needed} organizations have agreed so far. The request stays open. Run the command again to keep waiting.`;
 			throw new AlthingError("opening.timeout", message, { request: view.id });
 		}
 		await sleep(Math.min(POLL_MS, endMs - Date.now()));
@@ -148,7 +157,7 @@ async function fileContent(path: string): Promise<Content> {
 	const found = await stat(path);
 	const name = basename(path);
 	if (!found.isFile() || !fileName.safeParse(name).success) {
-		const message = `${path} cannot be sealed: it takes a file with a plain name, without signs that other systems refuse.`;
+		const message = `Cannot encrypt ${path}. It must be a regular file whose name is valid on all operating systems.`;
 		throw new AlthingError("usage.bad_file", message, { path });
 	}
 	return { name, sizeBytes: found.size, read: () => createReadStream(path) };
@@ -169,7 +178,7 @@ async function* all(content: readonly Content[]): AsyncGenerator<Uint8Array, voi
 	for (const one of content) yield* one.read();
 }
 
-/** Under its name only when it is complete. */
+/** Writes to a temporary file and renames it when complete. */
 async function writeWhole(
 	path: string,
 	replace: boolean,
@@ -207,7 +216,7 @@ async function beginningOf(path: string): Promise<Uint8Array> {
 
 function refuseExisting(path: string, replace: boolean): void {
 	if (replace || !existsSync(path)) return;
-	throw new AlthingError("model.file_exists", `${path} exists. Choose another --output, or --force.`, {
+	throw new AlthingError("model.file_exists", `${path} exists. Choose another --output, or pass --force.`, {
 		path,
 	});
 }

@@ -1,4 +1,7 @@
-/** Where exported files would answer differently from `althing model predict`, or differ from the signed ones. */
+/**
+ * Warnings for exported files that would predict differently from `althing model predict`, or that differ
+ * from the signed files.
+ */
 import { basename } from "node:path";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";

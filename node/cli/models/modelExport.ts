@@ -1,4 +1,4 @@
-/** Fetches a model's files, checks their hashes and writes them whole or not at all. */
+/** Downloads a model's files, verifies their hashes and writes all of them or none. */
 import { createHash } from "node:crypto";
 import { access, mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -22,9 +22,13 @@ export async function exportModel(
 	const targets = files.map((file) => ({ ...file, target: join(directory, safeName(file.name)) }));
 	for (const { target } of targets) {
 		if (!replace && (await exists(target))) {
-			throw new AlthingError("model.file_exists", `${target} exists. Choose another --output, or --force.`, {
-				path: target,
-			});
+			throw new AlthingError(
+				"model.file_exists",
+				`${target} exists. Choose another --output, or pass --force.`,
+				{
+					path: target,
+				},
+			);
 		}
 	}
 	await mkdir(directory, { recursive: true });
@@ -35,7 +39,7 @@ export async function exportModel(
 			if (createHash("sha256").update(bytes).digest("hex") !== sha256) {
 				throw new AlthingError(
 					"model.wrong_hash",
-					`${name} arrived damaged, or a newer model took its place. Try again.`,
+					`${name} was corrupted in transit or replaced by a newer model. Try again.`,
 					{
 						name,
 					},
@@ -52,12 +56,12 @@ export async function exportModel(
 	return targets.map(({ target, sizeBytes, sha256 }) => ({ path: target, sizeBytes, sha256 }));
 }
 
-/** A name from elsewhere must not lead out of the directory. */
+/** Rejects file names that could escape the output directory. */
 function safeName(name: string): string {
 	if (/^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$/.test(name)) return name;
 	throw new AlthingError(
 		"model.bad_file_name",
-		`The node named a file ${JSON.stringify(name)}, which is refused.`,
+		`The node returned the unsafe file name ${JSON.stringify(name)}.`,
 		{ name },
 	);
 }

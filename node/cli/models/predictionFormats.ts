@@ -1,4 +1,4 @@
-/** What is known about the formats of a file that a model is applied to, which need not be registered. */
+/** Determines the cell formats of a prediction input file, which need not be registered. */
 import { resolve } from "node:path";
 import { hasCode } from "../../../crypto/error.ts";
 import type { ColumnFormat, StatedFormats } from "../../../src/data/features/columnFormat.ts";
@@ -11,9 +11,9 @@ import type { RpcClient } from "../../rpc/client.ts";
 import { type FormatFlags, statedByFlags } from "../data/formatOptions.ts";
 
 /**
- * The flags, and below them what this organization stated when it registered the job's dataset. Formats that were
- * found in the registered file hold for that file alone: another file is judged by its own cells.
- * @param schema of the model
+ * Returns the formats from the flags, falling back to those stated when the job's dataset was registered.
+ * Detected formats apply only to the registered file itself.
+ * @param schema the model's schema
  */
 export async function predictionFormats(
 	node: RpcClient,

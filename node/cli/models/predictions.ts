@@ -1,4 +1,4 @@
-/** Prints a model's answers to a file of records, or its inputs, block by block. */
+/** Streams a model's predictions, or its normalized inputs, for a file of records. */
 
 import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
@@ -11,7 +11,7 @@ import type { FormatFlags } from "../data/formatOptions.ts";
 import { predictionFormats } from "./predictionFormats.ts";
 import { type CheckedRows, withRows } from "./rowsFile.ts";
 
-/** What a call has room for. */
+/** Limits on the size of one RPC call. */
 const CELLS_A_CALL = 30_000;
 const ROWS_A_CALL = 10_000;
 /** Characters of a number with seven digits: `0.000001234567`. */

@@ -1,4 +1,4 @@
-/** Writes a version of the charter as it was decided, beside the federation's signature. */
+/** Exports a charter version together with the federation's signature. */
 import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ export async function exportCharter(
 	].map(({ name, bytes }) => ({ path: join(request.directory, name), bytes }));
 	for (const { path } of files) {
 		if (request.replace || !existsSync(path)) continue;
-		const message = `${path} exists. Choose another --output, or --force.`;
+		const message = `${path} exists. Choose another --output, or pass --force.`;
 		throw new AlthingError("federation.file_exists", message, { path });
 	}
 	await mkdir(request.directory, { recursive: true });

@@ -1,4 +1,4 @@
-/** Completion scripts, generated from the command tree so that they cannot fall behind it. */
+/** Shell completion scripts, generated from the command tree so that they stay current. */
 import type { Command } from "commander";
 
 interface Node {
@@ -10,14 +10,14 @@ interface Node {
 	readonly lists: string | undefined;
 }
 
-/** Commands whose tables begin with what arguments of these names take. */
+/** For each argument name, the command whose first column lists the possible values. */
 const LISTS: Readonly<Record<string, string>> = {
 	job: "job ls",
 	request: "federation pending",
 	account: "budget tree",
 	dataset: "data ls",
 };
-/** Options of the root that say which node is asked. */
+/** Global options that select the node. */
 const NODE_OPTIONS = "--data-dir --socket --url --token-file";
 
 export function completionScript(program: Command, shell: "bash" | "zsh" | "fish"): string {
@@ -49,7 +49,8 @@ function* walk(command: Command, words: string): Generator<Node> {
 	const lists = LISTS[command.registeredArguments[0]?.name() ?? ""];
 	yield { words, children, options: [...own, { name: "--help", description: "show help" }], lists };
 	for (const child of command.commands)
-		yield* walk(child, words === "" ? child.name() : `${words} ${child.name()}`);
+		for (const name of [child.name(), ...child.aliases()])
+			yield* walk(child, words === "" ? name : `${words} ${name}`);
 }
 
 /** The root's options are taken everywhere. */

@@ -1,4 +1,4 @@
-/** `althing doctor`: what can be checked without the node, then what the node says of itself. */
+/** `althing doctor`: runs the offline checks, then the running node's own checks. */
 import { stat, statfs } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -28,7 +28,7 @@ export async function examine(session: Session): Promise<DoctorReport> {
 	];
 	const told = await online(session);
 	const isRunning = told[0]?.state === "ok";
-	// What the node says of the same thing says more.
+	// Prefer the node's version of a check, which has more detail.
 	const own = checks.filter(({ name }) => !told.some((check) => check.name === name));
 	const all = [...own, ...told, ...(isRunning ? [] : await startable(dataDirectory))];
 	return { healthy: all.every((check) => check.state !== "failed"), checks: all };
@@ -41,7 +41,7 @@ async function secretPath(name: string, path: string): Promise<Check> {
 		return { name, state: "ok", detail: path };
 	} catch (error) {
 		if (error instanceof AlthingError) return { name, state: "failed", detail: error.message };
-		return { name, state: "failed", detail: `${path} is not there.`, remedy: "Run althing init." };
+		return { name, state: "failed", detail: `${path} does not exist.`, remedy: "Run althing init." };
 	}
 }
 
@@ -62,13 +62,18 @@ async function disk(directory: string): Promise<Check> {
 		const detail = `${(freeBytes / 1024 ** 3).toFixed(1)} GiB free`;
 		if (freeBytes >= LOW_DISK_BYTES) return { name: "disk", state: "ok", detail };
 		const state = freeBytes < MIN_DISK_BYTES ? "failed" : "warning";
-		return { name: "disk", state, detail, remedy: "Make room: checkpoints and the journal grow." };
+		return {
+			name: "disk",
+			state,
+			detail,
+			remedy: "Free up disk space. Checkpoints and the journal grow over time.",
+		};
 	} catch {
-		return { name: "disk", state: "warning", detail: `${directory} cannot be measured.` };
+		return { name: "disk", state: "warning", detail: `Cannot determine the free space in ${directory}.` };
 	}
 }
 
-/** What would keep the node from starting, though all is there. */
+/** Checks for problems that would keep an initialized node from starting. */
 async function startable(dataDirectory: string): Promise<Check[]> {
 	const config = await loadConfig(join(dataDirectory, CONFIG_FILE)).catch(() => undefined);
 	if (config === undefined) return [];
@@ -104,7 +109,7 @@ async function online(session: Session): Promise<Check[]> {
 		return [
 			{
 				name: "node",
-				// One that has run before was meant to.
+				// A node that has run before is expected to be running.
 				state: (await hasRunBefore(session.dataDirectory)) ? "failed" : "warning",
 				detail: "not running: peers and engines were not checked",
 				remedy: "Run althing start.",

@@ -1,4 +1,4 @@
-/** `althing init`: a data directory with sealed keys and a first configuration. */
+/** `althing init`: creates a data directory with encrypted keys and an initial configuration. */
 import { existsSync } from "node:fs";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
@@ -19,17 +19,17 @@ export interface Initialized {
 }
 
 /**
- * Makes configuration and keystore. Throws `config.exists` and `keystore.exists` rather
- * than replace either, `usage.missing_organization` when there is nobody to ask, and
- * `rpc.socket_path_too_long` for a directory in which no node can start.
+ * Creates the configuration and keystore, and never overwrites either.
+ * @throws AlthingError `config.exists`, `keystore.exists`, `usage.missing_organization` without a name or
+ *   terminal, or `rpc.socket_path_too_long`
  */
 export async function initialize(options: {
 	directory: string;
 	organization?: string;
 	passphraseFile?: string;
-	/** Asked for where it is absent. */
+	/** Prompted for if absent. */
 	passphrase?: string;
-	/** Of stretching the passphrase, for the testnet. No command sets it. */
+	/** The key derivation cost. Only the testnet sets it. */
 	cost?: PassphraseCost;
 }): Promise<Initialized> {
 	checkSocketPath(join(resolve(options.directory), SOCKET_NAME));
@@ -47,16 +47,16 @@ export async function initialize(options: {
 		});
 		return { dataDirectory, configFile, organization, peer };
 	} catch (error) {
-		// Ours from a moment ago; without keys it would only be in the way of the next try.
+		// Remove the configuration just written, which would otherwise block the next attempt.
 		await unlink(configFile);
 		throw error;
 	}
 }
 
 /**
- * `althing start --init`: makes what a first start lacks. Where a node has run and its keys are gone, it makes none:
- * the start then says what to do. Throws as {@link initialize}.
- * @param options.config a configuration outside the data directory
+ * `althing start --init`: creates whatever a first start needs. If a node has run here and lost its keys, it
+ * creates none, and the start fails with instructions. Throws like {@link initialize}.
+ * @param options.config a configuration file outside the data directory
  */
 export async function initializeIfNew(options: {
 	directory: string;
@@ -84,7 +84,7 @@ async function writeConfiguration(path: string, organization: string): Promise<v
 		if ((cause as NodeJS.ErrnoException).code !== "EEXIST") throw explainDiskFailure(cause, dirname(path));
 		throw new AlthingError(
 			"config.exists",
-			`${path} exists already; it is not replaced. Choose another --data-dir, or edit it.`,
+			`${path} already exists. Edit it, or choose another --data-dir.`,
 			{ file: path },
 			{ cause },
 		);
@@ -93,7 +93,7 @@ async function writeConfiguration(path: string, organization: string): Promise<v
 		await file.writeFile(text);
 		await file.sync();
 	} catch (cause) {
-		// Half a configuration would only be in the way of the next try.
+		// A partial configuration would block the next attempt.
 		await unlink(path);
 		throw explainDiskFailure(cause, dirname(path));
 	} finally {
@@ -115,12 +115,12 @@ async function askOrganization(): Promise<string> {
 	if (!process.stdin.isTTY) {
 		throw new AlthingError(
 			"usage.missing_organization",
-			"Give --organization NAME, or run on a terminal.",
+			"Pass --organization NAME, or run the command in a terminal.",
 			{},
 		);
 	}
 	const { isCancel, text } = await import("@clack/prompts");
-	const answer = await text({ message: "This organization's name, as the federation will see it" });
-	if (isCancel(answer)) throw new AlthingError("usage.cancelled", "Cancelled. Nothing was written.", {});
+	const answer = await text({ message: "This organization's name, as shown to the federation" });
+	if (isCancel(answer)) throw new AlthingError("usage.cancelled", "Canceled. Nothing was written.", {});
 	return answer;
 }

@@ -1,4 +1,4 @@
-/** `althing start`: opens the keys and hands over to the daemon. */
+/** `althing start`: unlocks the keys and runs the daemon. */
 
 import type { NodeStatus } from "../../api/operations/node.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
@@ -6,11 +6,11 @@ import { exitCodeOf } from "../../lifecycle/exitCodes.ts";
 import type { Session } from "../common/session.ts";
 import { fields, printable } from "../common/text.ts";
 
-/** What somebody who has just started a node wants to know, and may want to do next. */
+/** Returns the startup banner, with suggested next steps. */
 function greeting({ organization, version, peer, federation, addresses }: NodeStatus): string {
 	const next =
 		federation === null
-			? "none yet: found one (althing federation create) or join one"
+			? "none yet: create one (althing federation create) or join one"
 			: `${printable(federation.name)}, charter version ${federation.charterVersion}`;
 	return [
 		"",
@@ -20,7 +20,7 @@ function greeting({ organization, version, peer, federation, addresses }: NodeSt
 			["  federation", next],
 			...(addresses.length === 0 ? [] : [["  addresses", addresses.join(" ")] as const]),
 		]),
-		"  Ctrl-C or `althing stop` ends it; `althing doctor` checks it.",
+		"  Stop it with Ctrl-C or `althing stop`. Check it with `althing doctor`.",
 		"",
 	].join("\n");
 }
@@ -45,7 +45,7 @@ export async function start(
 		// Service managers and scripts read the log.
 		if (process.stderr.isTTY) out.note(greeting(status));
 		const code = await stopped;
-		// A part given up at the deadline may still hold a handle; the process ends all the same.
+		// A component abandoned at the shutdown deadline may still hold a handle, so exit explicitly.
 		process.exit(code);
 	} catch (error) {
 		out.error(error);

@@ -1,4 +1,4 @@
-/** `althing stop`: asks the node to end and waits until it has. */
+/** `althing stop`: asks the node to stop and waits until it has. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -15,16 +15,13 @@ export async function stop({ client, dataDirectory }: Session): Promise<void> {
 	// A node of an earlier release does not drain.
 	const { drainSeconds = 0 } = await node.call("node.stop", {});
 	const lock = join(dataDirectory, LOCK_FILE);
-	// A node elsewhere has no lock here; its RPC is the first part of it that ends.
+	// A remote node has no lock file here. Its RPC server is the first component to stop.
 	const isThere = existsSync(lock) ? async () => existsSync(lock) : () => answers(node);
 	for (let waitedMs = 0; waitedMs < drainSeconds * 1000 + STOP_DEADLINE_MS + 5_000; waitedMs += LOOK_MS) {
 		if (!(await isThere())) return;
 		await delay(LOOK_MS);
 	}
-	throw new AlthingError(
-		"node.stop_timeout",
-		"The node was told to stop and has not ended yet; its log says why.",
-	);
+	throw new AlthingError("node.stop_timeout", "The node has not stopped yet. Check its log for the reason.");
 }
 
 async function answers(node: Awaited<ReturnType<Session["client"]>>): Promise<boolean> {

@@ -1,4 +1,7 @@
-/** Whether a classifier is of any use, from figures that were noised and charged and from the model itself. */
+/**
+ * Compares a classifier with the majority-class baseline, using only already charged noisy metrics and the
+ * model itself.
+ */
 import { randomInt } from "node:crypto";
 import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";

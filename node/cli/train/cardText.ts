@@ -1,4 +1,4 @@
-/** What the model card says about the privacy of the whole command. */
+/** The model card's statement of the whole command's privacy guarantee. */
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Shares } from "./trainingJob.ts";
@@ -27,6 +27,6 @@ export function cardText(
 	].join(" ");
 }
 
-/** What depends on the file without noise. */
+/** The facts about the file that are released without noise. */
 export const NOT_PROTECTED =
 	"the column names, the file's format (separator, encoding, decimal mark, order of day and month), its number of records rounded to two digits, the kinds of column that the command suggested for declarations, and that the command accepted the file";

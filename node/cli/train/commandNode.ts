@@ -1,4 +1,4 @@
-/** A node for one command: the one that runs, or one that is started for it and ends with it. */
+/** Provides a node for one command: the running node, or a temporary one that stops afterward. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -7,7 +7,7 @@ import type { RpcClient } from "../../rpc/client.ts";
 import { CONFIG_FILE, type Session } from "../common/session.ts";
 import { initialize } from "../operations/initialize.ts";
 
-/** Of a node that nobody else hears of yet; its operator can change it in node.yaml. */
+/** The placeholder name of a node outside any federation. The operator can change it in node.yaml. */
 const ORGANIZATION = "This organization";
 
 /**
@@ -24,7 +24,9 @@ export async function withNode<T>(
 	const { dataDirectory: directory, out } = session;
 	const isNew = !existsSync(join(directory, CONFIG_FILE));
 	if (isNew)
-		out.note(`Making a node in ${directory}: it keeps this machine's privacy budgets and models, sealed.`);
+		out.note(
+			`Creating a node in ${directory} to store this machine's privacy budgets and models, encrypted.`,
+		);
 	const passphrase = await readPassphrase({ file: options.passphraseFile, confirm: isNew });
 	if (isNew) await initialize({ directory, organization: ORGANIZATION, passphrase });
 	const { startDaemon } = await import("../../daemon/daemon.ts");
@@ -34,7 +36,7 @@ export async function withNode<T>(
 		if (status.federation === null) return await use(client);
 		throw new AlthingError(
 			"train.member",
-			`the node of ${directory} is a member of ${status.federation.name}: start it with \`althing start\`, then try again`,
+			`The node in ${directory} is a member of ${status.federation.name}. Start it with \`althing start\`, then try again.`,
 		);
 	} finally {
 		await client.call("node.stop", {});

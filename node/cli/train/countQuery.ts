@@ -1,4 +1,4 @@
-/** The query by which `althing train` counts the records: of each class, or of all for a numeric label. */
+/** The query that `althing train` uses to count records: per class, or in total for a numeric label. */
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { JsonObject } from "../../api/common.ts";

@@ -1,4 +1,7 @@
-/** Registers a file that has no schema: checks, then the charge, then the measurement. Only the final schema reaches the node's store. */
+/**
+ * Registers a file that has no schema: validates it, charges the budget, then estimates the schema with
+ * differential privacy. Only the final schema reaches the node's store.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
@@ -114,9 +117,7 @@ export async function addMeasured(run: Run, name: string): Promise<Prepared> {
 			([column, found]) => column !== label && found.kind === "category" && found.values.length > limit,
 		)
 	)
-		run.warnings.push(
-			`Only the ${limit} most frequent categories of each column have an input of their own.`,
-		);
+		run.warnings.push(`Only the ${limit} most frequent categories of each column get their own model input.`);
 	return { dataset: name, schema, publicTrainingRows, allowance };
 }
 
@@ -244,7 +245,10 @@ function requireUsable(plan: MeasuringPlan, tallies: FileTallies): void {
 		);
 }
 
-/** What the schema leaves out, so that nothing is dropped in silence. Exact: for the operator alone. */
+/**
+ * Returns warnings about everything that the schema omits. They contain exact counts, so only the operator
+ * may see them.
+ */
 function omissions(
 	plan: MeasuringPlan,
 	tallies: FileTallies,

@@ -11,7 +11,7 @@ import type { Declaration } from "../../data/measuring/measuringPlan.ts";
 export interface TrainOptions extends StatedFormats {
 	/** Column that the model predicts. */
 	readonly label: string;
-	/** Of the whole command. */
+	/** The total epsilon of the command. */
 	readonly epsilon: number;
 	readonly delta: number;
 	/** A catalog name or a YAML file. */

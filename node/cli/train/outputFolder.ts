@@ -1,4 +1,4 @@
-/** Whether a model can be written, found out before it is trained. */
+/** Checks that the output folder is writable before training starts. */
 import { constants } from "node:fs";
 import { access, readdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
@@ -42,8 +42,12 @@ export async function requireOutputFolder({ output, force, format, model }: Trai
 		const path = join(directory, name);
 		if (entry.isDirectory()) refuse(`${path} is a directory`);
 		if (!force)
-			throw new AlthingError("model.file_exists", `${path} exists. Choose another --output, or --force.`, {
-				path,
-			});
+			throw new AlthingError(
+				"model.file_exists",
+				`${path} exists. Choose another --output, or pass --force.`,
+				{
+					path,
+				},
+			);
 	}
 }

@@ -1,4 +1,4 @@
-/** What the steps of one `althing train` share, and the node's check of a job before it is paid for. */
+/** State shared by the steps of `althing train`, and the node's check of a job before any charge. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -10,7 +10,7 @@ import type { TrainOptions } from "./options.ts";
 export interface Run {
 	readonly client: RpcClient;
 	readonly out: Output;
-	/** Of the file, absolute. */
+	/** The absolute path of the data file. */
 	readonly path: string;
 	readonly options: TrainOptions;
 	/** Epsilon charged so far, at most, by step. */
@@ -23,12 +23,12 @@ export interface Run {
 export interface Prepared {
 	readonly dataset: string;
 	readonly schema: DatasetSchema;
-	/** The node's public figure. */
+	/** The node's public count of training records. */
 	readonly publicTrainingRows: number;
 	readonly allowance: Allowance;
 }
 
-/** Calls that read the whole file take as long as it is large. */
+/** A long timeout for calls that read the whole file. */
 export const READING = { timeoutMs: 86_400_000 };
 
 /** Whether fewer categories, or reading in passes, may overcome a refusal. */

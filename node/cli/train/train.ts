@@ -1,4 +1,7 @@
-/** `althing train`: from a file to a differentially private model and its cost, on this organization's records alone. */
+/**
+ * `althing train`: trains a differentially private model on one local file (central DP) and reports its
+ * privacy cost.
+ */
 
 import { basename, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -28,7 +31,7 @@ import { declarationsOf, type TrainOptions } from "./options.ts";
 import { charging, check, isBySize, type Prepared, READING, type Run } from "./run.ts";
 import { publicSize, type Size, sharesOf, sizeFrom, trainingJob } from "./trainingJob.ts";
 
-/** The metrics are those of the final model on the held-out records, with noise. */
+/** The result of a run. The metrics are the final model's, on the test set, with noise. */
 export interface Trained extends ShownMetrics {
 	readonly job: string;
 	readonly dataset: string;
@@ -229,7 +232,7 @@ function reuseWarnings(dataset: string, { ignore = [] }: DatasetSchema, options:
 	];
 	if (effects.length === 0) return [];
 	return [
-		`The file is registered as dataset ${dataset}: ${effects.join(", and ")}. To start afresh, run \`althing data remove ${dataset}\`; its budget stays spent.`,
+		`The file is registered as dataset ${dataset}: ${effects.join(", and ")}. To start over, run \`althing data rm ${dataset}\`. Its budget stays spent.`,
 	];
 }
 

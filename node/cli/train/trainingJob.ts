@@ -1,4 +1,7 @@
-/** How `althing train` divides its budget, and the job that it submits. Pure functions of public or noised values. */
+/**
+ * The budget split of `althing train` and the job that it submits. These are pure functions of public or
+ * noisy values.
+ */
 
 import { roundedCount } from "../../../src/data/roundedCount.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -17,7 +20,7 @@ export interface Privacy {
 /** The parts add up to the command's epsilon and delta (basic composition). */
 export interface Shares {
 	readonly schema: Privacy;
-	/** Of the count of records by class, which has no delta. */
+	/** The epsilon of the per-class record count, which needs no delta. */
 	readonly sizeEpsilon: number;
 	readonly training: Privacy;
 }
@@ -63,7 +66,7 @@ export function sharesOf({ epsilon, delta }: Privacy, isMeasured: boolean): Shar
 	};
 }
 
-/** The size by the node's public figure, to check a job before the records are counted. */
+/** Returns the size implied by the node's public count, for checking a job before the records are counted. */
 export function publicSize(publicTrainingRows: number): Size {
 	return { rows: publicTrainingRows / (1 - HELD_OUT_FRACTION), maxTrainingRows: publicTrainingRows };
 }

@@ -121,13 +121,13 @@ describe("the proof that a budget is kept", () => {
 		await writeFile(path, JSON.stringify(made.proof));
 		const right = await runCli(["budget", "verify", path, "--data-dir", directory]);
 		expect(right).toMatchObject({ code: exitCodes.ok, stderr: "" });
-		expect(right.stdout).toMatch(/aaaa +train +120 .*\d\n.*bbbb +heldOut +3 .* hidden\n.*own questions/s);
+		expect(right.stdout).toMatch(/aaaa +train +120 .*\d\n.*bbbb +heldOut +3 .* hidden\n.*local queries/s);
 		expect(right.stdout).toContain("at most 6, at delta 0.00001");
 		await writeFile(path, JSON.stringify({ ...made.proof, proofs: [] }));
 		const wrong = await runCli(["budget", "verify", path, "--data-dir", directory]);
 		expect(wrong).toMatchObject({
 			code: exitCodes.failed,
-			stdout: expect.stringContaining("proves nothing"),
+			stdout: expect.stringContaining("The proof is invalid"),
 		});
 		await writeFile(path, "{}");
 		expect((await runCli(["budget", "verify", path])).code).toBe(exitCodes.usage);

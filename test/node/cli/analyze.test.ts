@@ -77,16 +77,16 @@ describe("althing analyze", () => {
 
 	it.each([
 		["never read a node's records", [jobFile("own")], {}],
-		["describes other records", [JOB, "configs/jobs/spambase.yaml"], {}],
+		["has a different schema", [JOB, "configs/jobs/spambase.yaml"], {}],
 		["two jobs are named", [JOB, JOB], {}],
 		["privacy.mechanism none", ["configs/jobs/digits-clear.yaml"], {}],
 		["cannot be simulated", ["configs/jobs/psi.yaml"], {}],
-		["give --records", ["configs/jobs/spambase-explainable.yaml"], { synthetic: 0.9 }],
-		["raise --sites", [JOB], { corrupt: 3 }],
+		["Pass --records", ["configs/jobs/spambase-explainable.yaml"], { synthetic: 0.9 }],
+		["Increase --sites", [JOB], { corrupt: 3 }],
 		["does not fit the job's label", [JOB], { score: "r2" }],
 		["no category", [JOB], { group: "sex" }],
 		["Cannot read", [JOB], { public: join(folder, "absent.csv") }],
-		["--batch counts records", [JOB], { batch: [0.5] }],
+		["--batch must be from 1", [JOB], { batch: [0.5] }],
 	] as const)("refuses before any trial: %s", async (message, paths, options) => {
 		await expect(readStudy({ note: () => {} }, paths, { sites: 5, ...options }, {})).rejects.toThrow(message);
 	});

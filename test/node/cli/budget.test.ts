@@ -81,7 +81,7 @@ describe("althing budget", () => {
 		const { stdout } = await here("report", "--account", "digits", "--since", "2026-01-01");
 		expect(lastCall()).toMatchObject({ params: { account: "digits", since: "2026-01-01T00:00:00.000Z" } });
 		expect(stdout).toMatch(/digits +job-0001 +sampled gaussian +train +3 +2 +1 +1.25/);
-		expect(stdout).toContain("1.5 by rdp-filter in this period, 1.25 if all was fixed in advance");
+		expect(stdout).toContain("1.5 by rdp-filter in this period, 1.25 if every charge was fixed in advance");
 		const csv = await here("report", "--csv");
 		expect(csv.stdout.split("\r\n")).toEqual([
 			expect.stringMatching(/^dataset,job,mechanism,partition,charges,/),
@@ -94,7 +94,7 @@ describe("althing budget", () => {
 		const clean = await here("audit");
 		expect([clean.code, clean.stdout]).toEqual([
 			exitCodes.ok,
-			expect.stringContaining("What was charged is what was executed."),
+			expect.stringContaining("The charges match the executions."),
 		]);
 		const message = "Round 3 of job j released a sum, and no final charge pays for it.";
 		const { budgetAudit } = harness.fakes;

@@ -23,6 +23,29 @@ async function file(name: string, text: string): Promise<string> {
 	return path;
 }
 
+describe("renamed commands", () => {
+	it.each([
+		["model encrypt", "model seal"],
+		["model decrypt", "model open"],
+		["decryption approve", "opening approve"],
+	])("%s is also reached as %s", async (name, alias) => {
+		const [preferred, released] = await Promise.all(
+			[name, alias].map((words) => runCli([...words.split(" "), "--help"])),
+		);
+		expect(preferred!.stdout).toContain(`Usage: althing ${name.split(" ")[0]}`);
+		expect(preferred!.stdout).toContain(name.split(" ")[1]);
+		expect(released).toMatchObject({ code: exitCodes.ok, stdout: preferred!.stdout });
+	});
+
+	it.each(["decryption", "opening"])("%s lists requests, and needs a subcommand", async (group) => {
+		const listed = await here(group, "ls", "--json");
+		expect(Object.keys(JSON.parse(listed.stdout)).sort()).toEqual(["own", "waiting"]);
+		const incomplete = await here(group);
+		expect(incomplete.code).toBe(exitCodes.usage);
+		expect(incomplete.stderr).toContain("althing decryption needs a command: ls, approve");
+	});
+});
+
 describe("results", () => {
 	it("are tables for people, without colour codes into a pipe", async () => {
 		const { code, stdout } = await here("job", "ls");

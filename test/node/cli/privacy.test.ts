@@ -76,7 +76,7 @@ describe("althing privacy cost, forecast and optimize", () => {
 		);
 		const forecast = await here("forecast", "digits");
 		expect(forecast.stdout).toMatch(/epsilon spent: +1.5 of 8\n/);
-		expect(forecast.stdout).toMatch(/budget gone: +2026-01-02T03:04:05.000Z\n/);
+		expect(forecast.stdout).toMatch(/exhausted at: +2026-01-02T03:04:05.000Z\n/);
 		const numbers = ["--records", "10000", "--parameters", "650"];
 		const optimize = await here("optimize", ...TARGET, ...numbers, "--frontier", "0.5,1");
 		expect(optimize.code).toBe(exitCodes.ok);
@@ -89,7 +89,7 @@ describe("althing privacy audit", () => {
 	it("ends with 0 where nothing was found, and says that this is no proof", async () => {
 		const { code, stdout } = await here("audit", "--data", "digits", "--job", await jobFile(8));
 		expect(code).toBe(exitCodes.ok);
-		expect(stdout).toContain("No violation found. That is no proof of privacy");
+		expect(stdout).toContain("No violation found. This does not prove privacy");
 	});
 
 	it("ends with 1 on a violation, loudly", async () => {

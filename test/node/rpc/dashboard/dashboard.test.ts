@@ -186,6 +186,6 @@ describe("althing dashboard", () => {
 		const url = harness.server.addresses.url!;
 		const { code, stdout, stderr } = await run(["--open"], { BROWSER: "/nonexistent", ALTHING_URL: url });
 		expect([code, new URL(stdout).origin]).toEqual([0, url]);
-		expect(stderr).toContain("No browser");
+		expect(stderr).toContain("Could not launch a browser");
 	});
 });
