@@ -1,5 +1,5 @@
 /** Error rates of `kind: similar` on common English names. */
-import { sampledKeys } from "../../src/techniques/psi/similarNames.ts";
+import { sampledKeys } from "../../src/data/keys/similarNames.ts";
 
 const GIVEN =
 	"james john robert michael william david thomas daniel paul mark jack noah mary patricia linda susan karen sarah lisa emma anna emily olivia mia".split(

@@ -14,7 +14,7 @@ import { HELD_OUT_FRACTION } from "../../techniques/training/local/localData.ts"
 import { planTraining } from "../../techniques/training/plan/plan.ts";
 import { errorOf } from "../../techniques/training/release/labelUnit.ts";
 import { figureVariance } from "../../techniques/training/release/metricPacking.ts";
-import { FIGURES, planTrees } from "../../techniques/trees/job/treePlan.ts";
+import { FIGURES, planTrees } from "../../techniques/trees/rounds/treePlan.ts";
 import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
 
 /** A job, and all that is public of who trains it. */

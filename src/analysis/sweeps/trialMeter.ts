@@ -6,7 +6,7 @@ import { distance } from "../../learning/measures/distance.ts";
 import { measure } from "../../learning/measures/measures.ts";
 import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
 import { planTraining } from "../../techniques/training/plan/plan.ts";
-import { planTrees } from "../../techniques/trees/job/treePlan.ts";
+import { planTrees } from "../../techniques/trees/rounds/treePlan.ts";
 import { deal } from "../simulation/partition.ts";
 import { type SimulatedJob, sizedFor, trainsTrees } from "../simulation/simulatedJob.ts";
 import { runTrial } from "../trial.ts";

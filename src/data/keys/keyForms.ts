@@ -3,11 +3,11 @@
  * every organization.
  */
 import { z } from "zod";
-import { MAX_PASSES, matchKeysOf, passProblems } from "../../techniques/psi/matchKeys/passes.ts";
-import { SAMPLES, sampledKeys } from "../../techniques/psi/similarNames.ts";
 import { BETWEEN_KEY_COLUMNS } from "../features/keyColumns.ts";
 import { publicText } from "../features/text.ts";
 import { AS_WRITTEN, type Reading, readField, UNREADABLE } from "./fields.ts";
+import { MAX_PASSES, matchKeysOf, passProblems } from "./passes.ts";
+import { SAMPLES, sampledKeys } from "./similarNames.ts";
 import { DIFFERENCES } from "./text.ts";
 
 const everyField = {

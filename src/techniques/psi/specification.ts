@@ -6,9 +6,9 @@ import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../crypto/primitives/identity.ts";
 import { comparedKeysSchema, type KeyForms, keysARecord } from "../../data/keys/keyForms.ts";
+import { MAX_PASSES } from "../../data/keys/passes.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
-import { defaultPasses } from "./matchKeys/defaultPasses.ts";
-import { MAX_PASSES } from "./matchKeys/passes.ts";
+import { defaultPasses } from "./defaultPasses.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "./organizations.ts";
 import { shownCount } from "./shownCount.ts";
 

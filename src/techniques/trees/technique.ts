@@ -33,6 +33,8 @@ import {
 	treeJobSchema,
 	validatedTreeJob,
 } from "./job/treeJob.ts";
+import { Examples } from "./rounds/examples.ts";
+import { initialTreeState, largestModel, largestStep } from "./rounds/schedule.ts";
 import {
 	MODULUS_BITS,
 	NOISE_TAIL,
@@ -40,9 +42,7 @@ import {
 	roundCharges,
 	type TreePlan,
 	totalCharges,
-} from "./job/treePlan.ts";
-import { Examples } from "./rounds/examples.ts";
-import { initialTreeState, largestModel, largestStep } from "./rounds/schedule.ts";
+} from "./rounds/treePlan.ts";
 import { encodeTreeState } from "./rounds/treeState.ts";
 
 /** Of a round's vector: 32 MiB. */

@@ -4,7 +4,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashKey } from "../../../../crypto/psi/keyHash.ts";
 import { csvLine } from "../../../csv.ts";
 import { comparedKeys, shownKey } from "../../../data/keys/keyForms.ts";
-import { passOf } from "../matchKeys/passes.ts";
+import { passOf } from "../../../data/keys/passes.ts";
 import { type KeyHashing, listedPairs, recordsByPlace } from "./keyList.ts";
 import { Partitions, wordsOf } from "./partitions.ts";
 import { PlaceBits } from "./placeBits.ts";

@@ -11,9 +11,9 @@ import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { HASH_BYTES, hashKey } from "../../../../crypto/psi/keyHash.ts";
 import { type KeyForms, keysARecord, keysOfReadings, readKey } from "../../../data/keys/keyForms.ts";
 import { type CountNoise, commonDummies, drawDummies } from "../countNoise.ts";
-import { UniqueKeys } from "../matchKeys/uniqueKeys.ts";
 import { countedHashes, type SteppedKeys } from "./countedHashes.ts";
 import { compared, Partitions, type SortedPart, wordsOf } from "./partitions.ts";
+import { UniqueKeys } from "./uniqueKeys.ts";
 
 /** How keys are hashed: the same at both organizations. */
 export interface KeyHashing {

@@ -2,7 +2,7 @@
 
 import type { Reading } from "../../../data/keys/fields.ts";
 import { type KeyForms, readKey, shownKey, splitKey } from "../../../data/keys/keyForms.ts";
-import { fieldNames } from "../matchKeys/passes.ts";
+import { fieldNames } from "../../../data/keys/passes.ts";
 import { Outcomes, outcomeOf } from "./outcomes.ts";
 import type { KeyReport, KeyShape } from "./schema.ts";
 import { KeyWarnings } from "./warnings.ts";

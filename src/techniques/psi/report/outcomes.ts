@@ -2,7 +2,7 @@
 
 import type { Reading } from "../../../data/keys/fields.ts";
 import { type KeyForms, readKey } from "../../../data/keys/keyForms.ts";
-import { matchKeysOf } from "../matchKeys/passes.ts";
+import { matchKeysOf } from "../../../data/keys/passes.ts";
 import type { Outcome, OutcomeCounts } from "./schema.ts";
 
 /** Missing values do not count: a column of identifiers may be sparse and still right. */

@@ -2,9 +2,9 @@
 
 import type { Reading } from "../../../data/keys/fields.ts";
 import type { KeyForms } from "../../../data/keys/keyForms.ts";
+import { fieldNames } from "../../../data/keys/passes.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import { expectedRecall } from "../matchKeys/defaultPasses.ts";
-import { fieldNames } from "../matchKeys/passes.ts";
+import { expectedRecall } from "../defaultPasses.ts";
 import type { OutcomeCounts } from "./schema.ts";
 
 const WANTED_RECALL = 0.95;

@@ -7,10 +7,10 @@ import { reportsLosses } from "../../../jobs/keys/selectionChoice.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
 import type { Table } from "../job/table.ts";
-import { FIGURES } from "../job/treePlan.ts";
 import type { Examples } from "./examples.ts";
 import { evaluates, stepOf } from "./schedule.ts";
 import type { Step } from "./step.ts";
+import { FIGURES } from "./treePlan.ts";
 import type { TreeState } from "./treeState.ts";
 
 export class RoundSums {

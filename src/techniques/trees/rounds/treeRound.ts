@@ -11,15 +11,9 @@ import { LOSS_BOUND, metricsOf } from "../../training/evaluation/metrics.ts";
 import { noisedReport } from "../../training/plan/lossReports.ts";
 import { errorOf, largestErrorOf } from "../../training/release/labelUnit.ts";
 import type { Table } from "../job/table.ts";
-import {
-	FIGURES,
-	MODULUS_BITS,
-	type PartPlan,
-	protectsOrganizations,
-	type TreePlan,
-} from "../job/treePlan.ts";
 import { evaluates, stepOf } from "./schedule.ts";
 import { sumOfSquares } from "./step.ts";
+import { FIGURES, MODULUS_BITS, type PartPlan, protectsOrganizations, type TreePlan } from "./treePlan.ts";
 import { encodeTreeState, type TreeState } from "./treeState.ts";
 
 /** With unit client nobody knows numbers of records: an organization's vector counts as that of so many. */

@@ -25,10 +25,10 @@ import {
 import { reportCharges } from "../../training/plan/charges.ts";
 import { planReports, type ReportPlan, SHARED_EVALUATION } from "../../training/plan/lossReports.ts";
 import { largestSample } from "../../training/plan/recordReach.ts";
+import { tableOf } from "../job/table.ts";
+import type { ResolvedTreeJob } from "../job/treeJob.ts";
 import { evaluates, largestStep } from "../rounds/schedule.ts";
 import type { StepSize } from "../rounds/step.ts";
-import { tableOf } from "./table.ts";
-import type { ResolvedTreeJob } from "./treeJob.ts";
 
 export interface PartPlan {
 	readonly length: number;

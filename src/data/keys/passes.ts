@@ -3,8 +3,8 @@
  * names some fields, or parts of them. A record has one key for each pass whose fields it has.
  */
 
-import { type Reading, soundOf } from "../../../data/keys/fields.ts";
-import type { KeyField, KeyForms } from "../../../data/keys/keyForms.ts";
+import { type Reading, soundOf } from "./fields.ts";
+import type { KeyField, KeyForms } from "./keyForms.ts";
 
 export const MAX_PASSES = 64;
 /** The most fields that passes are derived from: the work doubles with each. */

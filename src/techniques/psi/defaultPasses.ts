@@ -3,8 +3,8 @@
  * fields whose Fellegi-Sunter agreement weights reach a threshold is a candidate. The weights are fixed for each kind,
  * because estimating them would need both organizations' records.
  */
-import type { KeyField } from "../../../data/keys/keyForms.ts";
-import { fieldNames } from "./passes.ts";
+import type { KeyField } from "../../data/keys/keyForms.ts";
+import { fieldNames } from "../../data/keys/passes.ts";
 
 /** One way in which a field can agree. */
 interface Level {
