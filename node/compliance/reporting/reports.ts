@@ -6,6 +6,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { AssessmentRequest, LogIntegrity } from "../../../src/compliance/assessment.ts";
 import { FILE_TYPES } from "../../../src/compliance/reporting/formats.ts";
+import { WORDING } from "../../../src/compliance/reporting/recipe.ts";
 import type { ReportOrder } from "../../../src/compliance/reporting/reportReader.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { fileChoice, ReportService, reportFile } from "../../api/compliance/reports.ts";
@@ -48,14 +49,14 @@ export class Reports implements ReportService {
 				`The log has ${audit.size} entries, not ${logSize}.`,
 			);
 		const laws = [...new Set(request.laws)];
-		const order = { software: SOFTWARE, laws, scope, format, table };
+		const order: ReportOrder = { software: SOFTWARE, wording: WORDING, laws, scope, format, table };
 		const made = this.#last.then(() => this.#inThread(order, logSize, request.integrity, signal));
 		this.#last = Promise.allSettled([made]).then(() => undefined);
 		const bytes = await made;
 		if (bytes.length > MAX_REPORT_MIB * 2 ** 20)
 			throw new AlthingError(
 				"compliance.report_too_large",
-				`The report has more than ${MAX_REPORT_MIB} MiB. Ask for a shorter period, or for one account.`,
+				`The report is larger than ${MAX_REPORT_MIB} MiB. Choose a shorter period or a single account.`,
 			);
 		const hash = toHex(sha256(bytes));
 		await audit.append({

@@ -38,7 +38,7 @@ export async function verifyReport(
 	if (log.from > 0 || log.to < logSize)
 		throw new AlthingError(
 			"compliance.short_bundle",
-			`The report rests on entries 0 to ${logSize - 1}, and the bundle has ${log.from} to ${log.to - 1}. Ask for a whole one, exported after the report.`,
+			`The report is based on entries 0 to ${logSize - 1}, but the bundle has ${log.from} to ${log.to - 1}. Ask for a complete bundle, exported after the report was generated.`,
 		);
 	const reader = new ReportReader(recipe);
 	let read = 0;
@@ -47,12 +47,12 @@ export async function verifyReport(
 	if (report.recipe.root !== root)
 		throw new AlthingError(
 			"compliance.other_log",
-			"The report was made of other entries than the bundle has: it is another node's, or the log was rewritten.",
+			"The report was generated from different entries than those in the bundle. It belongs to another node, or the log was rewritten.",
 		);
 	if (!equalBytes(await render(report, readFonts), file))
 		throw new AlthingError(
 			"compliance.altered_report",
-			"The log gives another report than this: the file was changed, or saved again by another program. Do not rely on it.",
+			"The report does not match the log. The file was modified, or saved again by another program. Do not rely on it.",
 		);
 	return { recipe, log };
 }

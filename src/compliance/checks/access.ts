@@ -31,7 +31,7 @@ function eachToken(judge: (token: Token & { expiresAt: string }, log: Evidence) 
 export const accessChecks = {
 	"access.roles": {
 		evidence: "cfg.rbac",
-		text: "Among the issued tokens that work, at least one has a role narrower than admin.",
+		text: "At least one active issued token has a role narrower than admin.",
 		none: NO_TOKEN,
 		cases: ({ log }) =>
 			log.latest("observed.tokens")?.facts.live.some(isIssued)
@@ -45,7 +45,7 @@ export const accessChecks = {
 	},
 	"access.expiry": {
 		evidence: "cfg.session",
-		text: `Each issued token that works expires at most ${LONGEST_LIFETIME_DAYS} days after it was made.`,
+		text: `Each active issued token expires at most ${LONGEST_LIFETIME_DAYS} days after it was created.`,
 		none: NO_TOKEN,
 		cases: eachToken(({ name, createdAt, expiresAt }) => {
 			const days = Math.ceil((Date.parse(expiresAt) - Date.parse(createdAt)) / DAY_MS);
@@ -71,7 +71,7 @@ export const accessChecks = {
 	},
 	"access.granted": {
 		evidence: "log.admin",
-		text: "Each issued token that works has an entry of its creation, with the role that it has now.",
+		text: "The creation of each active issued token is logged, with its current role.",
 		none: NO_TOKEN,
 		cases: eachToken(({ id, name, role, createdAt }, log) => {
 			const created = log.all("token.created").findLast(({ facts }) => facts.tokenId === id);
@@ -88,7 +88,7 @@ export const accessChecks = {
 	},
 	"access.dormant": {
 		evidence: "meas.dormant",
-		text: `Each issued token that works was made or used within ${DORMANT_DAYS} days.`,
+		text: `Each active issued token was created or used within the last ${DORMANT_DAYS} days.`,
 		none: NO_TOKEN,
 		cases: eachToken(({ id, name, createdAt }, log) => {
 			const call = log.lastCalls.get(id);

@@ -24,14 +24,14 @@ function reviewed(log: Evidence, entries: readonly Entry[]): Case[] {
 export const accountabilityChecks = {
 	"log.verified": {
 		evidence: "meas.log.integrity",
-		text: "The entries assessed were hashed again, and give the root of the log's tree. The node's last verification of its checkpoints did not fail, and no witness has shown it a fork or a rollback.",
+		text: "The assessed entries were rehashed and match the log's Merkle root. The node's last verification of its checkpoints did not fail, and no witness has shown it a fork or a rollback.",
 		none: "The log is empty.",
 		// Where they do not, no check is run: see assess.ts.
 		cases: ({ log: { logSize } }) => (logSize === 0 ? [] : [judged("the log", false, [0, logSize - 1])]),
 	},
 	"log.witnessed": {
 		evidence: "log.checkpoint",
-		text: "Other members have cosigned a checkpoint, and it covers every job, question and tuning in scope whose last work is more than an hour old.",
+		text: "Other members have cosigned a checkpoint that covers every job, query and tuning run in scope whose last activity is more than an hour old.",
 		none: "No other member has cosigned a checkpoint.",
 		cases: ({ log, activities }) => {
 			const { cosigned } = log;

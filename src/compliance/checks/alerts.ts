@@ -12,8 +12,8 @@ const configuredSchema = z.object({
 export const alertChecks = {
 	"alerts.tested": {
 		evidence: "cfg.alerts",
-		text: `Each configured alert route took its last test, at its present host and port and within ${TEST_VALID_DAYS} days. Whether a person read it is not known.`,
-		none: "No alert route is configured: see docs/alerts.md.",
+		text: `Each configured alert route accepted its last test alert, at its current host and port and within the last ${TEST_VALID_DAYS} days. The node cannot tell whether a person read it.`,
+		none: "No alert route is configured: see docs/how-to/integrations.md.",
 		cases: ({ log }) => {
 			const started = log.latest("node.started");
 			const routes = configuredSchema.safeParse(started?.facts.configuration.alerts).data?.routes ?? [];

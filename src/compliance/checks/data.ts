@@ -100,7 +100,7 @@ export const dataChecks = {
 	},
 	"data.purpose": {
 		evidence: "log.data.access",
-		text: "Whenever a job, a question or a tuning read a data set, the statement then in force named a purpose.",
+		text: "Whenever a job, query or tuning run read a data set, the statement then in force named a purpose.",
 		none: NO_USE,
 		cases: eachUse((name, use, log) => {
 			const statement = log.all("processing.stated", use.dataset).findLast(({ index }) => index < use.index);
@@ -134,7 +134,7 @@ export const dataChecks = {
 	},
 	"data.safe_harbor": {
 		evidence: "meas.identifiers",
-		text: "No data set declared as safe harbor has a column with an English name of an identifier, a small place or a day, a feature described as a date, or an age with a bound above 90. Cells are not read.",
+		text: "No data set declared as safe harbor has a column whose English name suggests an identifier, a small geographic area or a date, a feature of type date, or an age with a bound above 90. Cell values are not read.",
 		none: "No data set in scope is declared as safe harbor.",
 		cases: eachDataset((name, added, log) => {
 			if (!added.facts.safeHarbor) return [];
@@ -161,7 +161,7 @@ export const dataChecks = {
 	},
 	"data.unchanged": {
 		evidence: "meas.quality",
-		text: "The file of each registered data set has the size and the modification time that it had when its cells were checked against its description.",
+		text: "The file of each registered data set has the same size and modification time as when it was validated against its schema.",
 		none: NO_DATA,
 		cases: eachDataset((name, added, log) => {
 			if (removalOf(added, log) !== undefined) return [];
@@ -173,7 +173,7 @@ export const dataChecks = {
 	},
 	"erasure.withdrawn": {
 		evidence: "log.erase",
-		text: "After each order of erasure the data set is no longer registered, and was not read until it was registered anew. Files and models are not examined.",
+		text: "After each erasure order, the data set was removed and was not read unless it was registered again. Files and models are not examined.",
 		none: "No erasure was ordered in scope.",
 		cases: ({ log, datasets }) =>
 			datasets.flatMap((name) =>

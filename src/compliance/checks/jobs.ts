@@ -83,7 +83,7 @@ export const jobChecks = {
 	},
 	"jobs.private": {
 		evidence: "cfg.job.manifest",
-		text: "The specification of each job promises differential privacy.",
+		text: "The specification of each job guarantees differential privacy.",
 		none: NO_JOB,
 		cases: eachJob(({ name }, proposed) => {
 			const { privacy, disclosure } = proposed.facts;
@@ -103,7 +103,7 @@ export const jobChecks = {
 	},
 	"releases.paid": {
 		evidence: "log.release",
-		text: "Each charge that a release names is earlier in the log and was not refunded. A job that promises privacy and released something has at least one release with such a charge, named or for its round.",
+		text: "Each charge that a release refers to was logged before it and was not refunded. A differentially private job that released results has at least one release with such a charge, by reference or by round.",
 		none: "Nothing was released with differential privacy in scope.",
 		cases: ({ activities }) =>
 			activities.flatMap((activity) => {
@@ -116,8 +116,8 @@ export const jobChecks = {
 	},
 	"releases.cohort": {
 		evidence: "meas.cohort",
-		text: "Each secure sum with this organization's contribution had at least as many organizations in it as the charter's minimumCohort when the job was proposed.",
-		none: "No secure sum was opened in scope.",
+		text: "Each securely aggregated sum that included this organization had at least as many contributors as the charter's minimumCohort when the job was proposed.",
+		none: "No securely aggregated sum was revealed in scope.",
 		cases: eachRound("cohort"),
 	},
 	"data.use_logged": {
@@ -159,19 +159,19 @@ export const jobChecks = {
 	},
 	"privacy.audited": {
 		evidence: "meas.dp.audit",
-		text: `For each data set used, canaries were sought in the sums of a trial training within ${AUDIT_VALID_DAYS} days, enough of them that right guesses of all would refute its claimed epsilon, and no such audit refuted it. That is no proof of privacy.`,
+		text: `For each data set used, a privacy audit within the last ${AUDIT_VALID_DAYS} days searched for canaries in the aggregates of a trial training run. It used enough canaries to be able to refute the claimed epsilon, and no such audit refuted it. This is not a proof of privacy.`,
 		none: NO_JOB,
 		cases: audits("sums"),
 	},
 	"privacy.membership": {
 		evidence: "meas.mia",
-		text: `For each data set used, the membership of canaries was inferred from the final model of a trial training within ${AUDIT_VALID_DAYS} days, enough of them that right guesses of all would refute its claimed epsilon, and no such audit refuted it. Released models are not attacked.`,
+		text: `For each data set used, a privacy audit within the last ${AUDIT_VALID_DAYS} days ran a membership inference attack on the final model of a trial training run. It used enough canaries to be able to refute the claimed epsilon, and no such audit refuted it. Released models are not attacked.`,
 		none: NO_JOB,
 		cases: audits("model"),
 	},
 	"models.traced": {
 		evidence: "inv.models",
-		text: "Each exported file of a model is on record with its hash, the token that took it, and the proposal of its job.",
+		text: "Each exported model file is logged with its hash, the token that exported it, and its job's proposal.",
 		none: "No model was exported in scope.",
 		cases: ({ log, includes }) =>
 			log

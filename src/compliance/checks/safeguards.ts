@@ -38,7 +38,7 @@ function configured(
 export const safeguardChecks = {
 	"policy.defaults": {
 		evidence: "cfg.defaults",
-		text: `The policy approves no jobs, members or openings by itself, and allows a job at most epsilon ${MAX_EPSILON} and delta ${MAX_DELTA}.`,
+		text: `The policy does not approve jobs, members or decryption requests automatically, and limits a job to epsilon ${MAX_EPSILON} and delta ${MAX_DELTA} or less.`,
 		none: NOT_STARTED,
 		cases: configured(({ policy }) =>
 			anyOf("its policy loosens", [
@@ -50,7 +50,7 @@ export const safeguardChecks = {
 	},
 	"policy.data_sets": {
 		evidence: "cfg.defaults",
-		text: "The policy lists the data sets that jobs may use, or approves no job of others by itself.",
+		text: "The policy lists the data sets that jobs may use, or does not approve other organizations' jobs automatically.",
 		none: NOT_STARTED,
 		cases: configured(
 			({ policy }) =>
@@ -59,7 +59,7 @@ export const safeguardChecks = {
 	},
 	"network.rpc": {
 		evidence: "cfg.transport",
-		text: "The admin RPC is configured for a unix socket, a loopback address or TLS alone.",
+		text: "The admin RPC is configured to use only a Unix socket, a loopback address or TLS.",
 		none: NOT_STARTED,
 		cases: configured(
 			({ rpc: { http } }) =>
@@ -71,7 +71,7 @@ export const safeguardChecks = {
 	},
 	"network.encrypted": {
 		evidence: "meas.handshake",
-		text: "Every connection to a peer that was open when the node last looked had negotiated Noise.",
+		text: "Every peer connection that was open at the last observation had negotiated Noise encryption.",
 		none: NO_MEMBER,
 		cases: ({ log }) =>
 			latestState(log, "observed.connections", ({ facts }) =>
@@ -94,7 +94,7 @@ export const safeguardChecks = {
 	},
 	"storage.passphrase": {
 		evidence: "cfg.storage.crypto",
-		text: `The keystore, which holds the store's key, is sealed with Argon2id at ${PASSPHRASE_COST.memoryKiB / 1024} MiB and ${PASSPHRASE_COST.passes} passes or more. The passphrase itself is not judged.`,
+		text: `The keystore, which holds the store's key, is encrypted under a key derived with Argon2id at no less than ${PASSPHRASE_COST.memoryKiB / 1024} MiB and ${PASSPHRASE_COST.passes} passes. The strength of the passphrase is not assessed.`,
 		none: NOT_OBSERVED,
 		cases: ({ log }) =>
 			latestState(log, "observed.storage", ({ facts }) => {
@@ -105,20 +105,20 @@ export const safeguardChecks = {
 	},
 	"storage.sealed": {
 		evidence: "meas.plaintext.scan",
-		text: "Texts known to be stored (salts of the newest entries, paths of data sets) are not in the last MiB of the journal, of its archive, or of the index's eight newest files. Models, data files and results are not searched.",
+		text: "Strings known to be stored (salts of the newest entries, paths of data sets) do not appear in plaintext in the last MiB of the journal, its archive, or the eight newest index files. Models, data files and results are not searched.",
 		none: NOT_OBSERVED,
 		cases: ({ log }) => latestState(log, "observed.storage", ({ facts }) => anyOf("found in", facts.inClear)),
 	},
 	"storage.permissions": {
 		evidence: "meas.fileperm",
-		text: "The modes of the data directory, the keystore, the token files and the folders store and keys give nothing to group or others.",
+		text: "The data directory, the keystore, the token files and the store and keys folders grant no permissions to group or others.",
 		none: NOT_OBSERVED,
 		cases: ({ log }) =>
 			latestState(log, "observed.storage", ({ facts }) => anyOf("too open a mode on", facts.openToOthers)),
 	},
 	"cryptography.known_answers": {
 		evidence: "meas.crypto.selftest",
-		text: "SHA-256, HKDF, AES-256-GCM, X25519 and Ed25519 each gave the published answer to one test vector in the running node.",
+		text: "SHA-256, HKDF, AES-256-GCM, X25519 and Ed25519 each passed a known-answer test with one published vector in the running node.",
 		none: NOT_OBSERVED,
 		cases: ({ log }) =>
 			latestState(log, "observed.cryptography", ({ facts }) => anyOf("wrong answers of", facts.failed)),

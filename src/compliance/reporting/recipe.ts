@@ -5,11 +5,16 @@ import { LAWS } from "../../audit/declarations/laws.ts";
 import { digest } from "../../audit/entryTypes/facts.ts";
 import { CSV_TABLES, REPORT_FORMATS } from "./formats.ts";
 
+/** The wording version of new reports. */
+export const WORDING = 2;
+
 const name = z.string().min(1).max(256);
 
 const recipeSchema = z.strictObject({
 	/** The release that makes it: another may have other checks and other words. */
 	software: name,
+	/** Absent in reports with the first wording (firstWording.ts). */
+	wording: z.literal(WORDING).optional(),
 	laws: z.array(z.enum(LAWS)).min(1).max(LAWS.length),
 	scope: z
 		.strictObject({
@@ -52,7 +57,7 @@ export function recipeIn(file: Uint8Array): Recipe {
 	} catch (cause) {
 		throw new AlthingError(
 			"compliance.no_report",
-			"This file does not say what it was made of: it is no report, a table without rows, or another program has saved it. Ask for the file that `althing compliance report` wrote.",
+			"This file has no report identifier. It is not a report, is a table without rows, or was saved again by another program. Ask for the file that `althing compliance report` wrote.",
 			{},
 			{ cause },
 		);

@@ -4,6 +4,7 @@ import type { Law } from "../../audit/declarations/laws.ts";
 import type { Assessment } from "../assessment.ts";
 import type { History } from "../registers/history.ts";
 import { type Registers, registersOf } from "../registers/registers.ts";
+import { worded, wordedAssessment } from "./firstWording.ts";
 import { identifierOf, type Recipe } from "./recipe.ts";
 
 export interface Report {
@@ -25,7 +26,7 @@ export interface Report {
 export const NAMESPACE = "urn:althing:terms:";
 
 const NOTICE =
-	"This report says which automated checks passed and which statements are on file, by one node's audit log. It is evidence for a person's judgement: not legal advice, and not a finding that any law is kept.";
+	"This report lists which automated checks passed and which attestations are on file, according to one node's audit log. It is evidence for a person to evaluate. It is not legal advice, and not a finding of compliance with any law.";
 
 /** @param history and `assessment`: of the entries that the recipe names, at least one of them before the period's end */
 export function reportOf(recipe: Recipe, history: History, assessment: Assessment): Report {
@@ -35,7 +36,7 @@ export function reportOf(recipe: Recipe, history: History, assessment: Assessmen
 	const logged = began?.time ?? to;
 	return {
 		identifier: identifierOf(recipe),
-		notice: NOTICE,
+		notice: worded(recipe, "notice", NOTICE),
 		recipe,
 		organization: assessment.organization?.name ?? node?.facts.organization ?? "Unnamed organization",
 		peer: node?.facts.peer ?? null,
@@ -44,7 +45,7 @@ export function reportOf(recipe: Recipe, history: History, assessment: Assessmen
 		// It does not claim a time of which there is no log.
 		period: { from: asked !== undefined && Date.parse(asked) > Date.parse(logged) ? asked : logged, to },
 		isOlderThanLog: (began?.facts.earlierRecords ?? 0) > 0,
-		assessment,
+		assessment: wordedAssessment(recipe, assessment),
 		registers: registersOf(history, recipe.laws, to),
 	};
 }

@@ -1,4 +1,5 @@
 /** Registers by event in a report: jobs, disclosures, exported models, requests of individuals. */
+
 import { EXACT_TEXT, exactStated } from "../../../audit/statedDisclosure.ts";
 import { dayOf } from "../../registers/deadlines.ts";
 import type { Disclosure, ModelExport } from "../../registers/disclosures.ts";
@@ -15,6 +16,7 @@ import {
 	type Text,
 	table,
 } from "../document/blocks.ts";
+import { worded } from "../firstWording.ts";
 import type { Report } from "../report.ts";
 import { gap, NOT_STATED } from "./marks.ts";
 
@@ -191,9 +193,9 @@ function disclosureFields(disclosure: Disclosure): Field[] {
 	];
 }
 
-export function requestsSection({ registers: { requests } }: Report): Section {
+export function requestsSection({ recipe, registers: { requests } }: Report): Section {
 	return {
-		title: "Requests of individuals",
+		title: worded(recipe, "requests", "Data subject requests"),
 		blocks: [
 			table(
 				[
@@ -217,7 +219,11 @@ export function requestsSection({ registers: { requests } }: Report): Section {
 					},
 					entriesText(request.entries),
 				]),
-				"None was entered at this node. The organization may have received some elsewhere.",
+				worded(
+					recipe,
+					"noRequests",
+					"No requests were recorded at this node. The organization may have received some elsewhere.",
+				),
 			),
 		],
 	};

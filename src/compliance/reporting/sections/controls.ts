@@ -1,4 +1,5 @@
 /** The controls of one law in a report: at a glance, and each with its evidence. */
+
 import {
 	type AttestationResult,
 	type CheckResult,
@@ -9,18 +10,27 @@ import {
 import { dayOf } from "../../registers/deadlines.ts";
 import { actorText, entriesText, listText, words } from "../../registers/wording.ts";
 import { type Block, heading, paragraph, type Section, type Text, table } from "../document/blocks.ts";
+import { worded } from "../firstWording.ts";
+import type { Recipe } from "../recipe.ts";
 import { gap, muted, passed, STATE_TONES } from "./marks.ts";
 
 const OUTCOME_TONES = { passed: "passed", failed: "failed", no_evidence: "unknown" } as const;
 
-export function overviewSection({ law, title, catalogVersion, lawStatus, controls }: LawResult): Section {
+export function overviewSection(
+	{ law, title, catalogVersion, lawStatus, controls }: LawResult,
+	recipe: Recipe,
+): Section {
 	const share = (met: readonly boolean[]) =>
 		met.length === 0 ? "–" : `${met.filter(Boolean).length} of ${met.length}`;
 	return {
 		title: `${law.toUpperCase()} controls`,
 		blocks: [
 			paragraph(
-				'The node runs checks on its log. People give attestations for what it cannot see. A control is "checks passed" only when every check passed and every attestation is valid. A check with nothing to look at does not pass.',
+				worded(
+					recipe,
+					"controls",
+					'The node runs automated checks on its audit log, and people file attestations for what it cannot observe. A control is "checks passed" only if every check passed and every attestation is valid. A check without evidence does not pass.',
+				),
 			),
 			table(
 				[

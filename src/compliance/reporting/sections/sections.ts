@@ -11,7 +11,7 @@ export function documentOf(report: Report): Document {
 	const { recipe, organization, period, identifier, assessment } = report;
 	const sections = [
 		summarySection(report),
-		...assessment.laws.map(overviewSection),
+		...assessment.laws.map((law) => overviewSection(law, recipe)),
 		processingSection(report),
 		jobsSection(report),
 		...statementsSections(report),

@@ -3,7 +3,6 @@
 import { CONTROL_STATES } from "../../../audit/declarations/laws.ts";
 import { SERIES } from "../../../charts/colors.ts";
 import { type LawResult, stateText } from "../../assessment.ts";
-import type { ProcessingRecord } from "../../registers/processing.ts";
 import {
 	counted,
 	epsilonText,
@@ -22,13 +21,14 @@ import {
 	TONES,
 	table,
 } from "../document/blocks.ts";
+import { worded } from "../firstWording.ts";
 import type { Report } from "../report.ts";
 import { failed, gap, muted, NOT_STATED, STATE_TONES } from "./marks.ts";
 
 const MAX_BARS = 12;
 
 export function summarySection(report: Report): Section {
-	const { organization, period, federation, assessment, registers } = report;
+	const { recipe, organization, period, federation, assessment } = report;
 	const profile = assessment.organization;
 	return {
 		title: "Summary",
@@ -50,9 +50,9 @@ export function summarySection(report: Report): Section {
 					["What", 73],
 				],
 				concerns(report),
-				"Nothing that this node can see.",
+				worded(recipe, "noConcerns", "The node found nothing that needs attention."),
 			),
-			...budgetChart(registers.processing),
+			...budgetChart(report),
 		],
 	};
 }
@@ -69,10 +69,18 @@ export function verificationSection({ recipe, peer, assessment: { integrity } }:
 				["Made by", recipe.software],
 			),
 			paragraph(
-				'Ask the organization for a bundle of its log ("althing audit export"). "althing compliance verify REPORT BUNDLE" checks the log\'s signatures, makes this report again and compares every byte. It needs no node and no network. Numbers under "Entries" are places in that log.',
+				worded(
+					recipe,
+					"howToVerify",
+					'Ask the organization to export its audit log ("althing audit export"). Then run "althing compliance verify REPORT BUNDLE", which verifies the log\'s signatures, regenerates this report and compares every byte. It needs no node and no network. The numbers under "Entries" are indices in that log.',
+				),
 			),
 			paragraph(
-				"That shows that the report follows from the log, and that the log was not changed after it was signed. It cannot show that what people stated is true, or what was done outside the node.",
+				worded(
+					recipe,
+					"whatVerifyingShows",
+					"Verification shows that the report matches the log, and that the log was not changed after it was signed. It cannot show that attestations are true, or what happened outside the node.",
+				),
 			),
 		],
 	};
@@ -111,8 +119,8 @@ function checksLine({ controls }: LawResult): Block {
 	);
 }
 
-function budgetChart(records: readonly ProcessingRecord[]): Block[] {
-	const bars = records.flatMap(({ dataset, budget }) => {
+function budgetChart({ recipe, registers }: Report): Block[] {
+	const bars = registers.processing.flatMap(({ dataset, budget }) => {
 		if (budget === null) return [];
 		const { epsilonSpent, epsilonLimit } = budget;
 		const text = `epsilon ${epsilonText(epsilonSpent)} of ${epsilonText(epsilonLimit)}`;
@@ -128,7 +136,11 @@ function budgetChart(records: readonly ProcessingRecord[]): Block[] {
 		},
 		paragraph(
 			muted(
-				"Epsilon bounds what all results with differential privacy together reveal about one record. Smaller is more private. The bars count all jobs, also those outside this report. They are composed by a privacy accountant, so they are not the sum of the jobs' epsilons.",
+				worded(
+					recipe,
+					"epsilon",
+					"Epsilon bounds what all differentially private results together reveal about one record. Smaller is more private. The bars include all jobs, even those outside this report. A privacy accountant composes them, so they are not the sum of the jobs' epsilons.",
+				),
 			),
 		),
 	];

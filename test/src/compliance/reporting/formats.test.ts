@@ -73,7 +73,7 @@ describe("a report", () => {
 	});
 
 	it("has no recipe when it is none, and no period without entries", () => {
-		expect(() => recipeIn(Buffer.from("urn:althing:report:1:e30"))).toThrow("it is no report");
+		expect(() => recipeIn(Buffer.from("urn:althing:report:1:e30"))).toThrow("It is not a report");
 		expect(() => reportOf({ scope: { to: "2020-01-01T00:00:00Z" } })).toThrow("no entry in this period");
 	});
 

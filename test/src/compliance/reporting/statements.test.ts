@@ -6,6 +6,7 @@ import { shippedJobs } from "../../../../scripts/disclosureTables.ts";
 import { LAWS } from "../../../../src/audit/declarations/laws.ts";
 import { encodeEntry, type FactsOf, type NewEntry } from "../../../../src/audit/entry.ts";
 import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
+import { recipeIn, WORDING } from "../../../../src/compliance/reporting/recipe.ts";
 import { render } from "../../../../src/compliance/reporting/render.ts";
 import { type ReportOrder, ReportReader } from "../../../../src/compliance/reporting/reportReader.ts";
 import { added, logOf, trained } from "./story.ts";
@@ -48,6 +49,34 @@ describe("a report of a log without statements", () => {
 	] as const)("keeps its bytes as %j", async (order, hash) => {
 		const file = await fileOf(entries, order);
 		expect(createHash("sha256").update(file).digest("hex").slice(0, 16)).toBe(hash);
+	});
+});
+
+describe("a report's wording", () => {
+	const entries = trained("first", "heart");
+
+	it.each([
+		[undefined, "promises differential privacy", "guarantees differential privacy"],
+		[WORDING, "guarantees differential privacy", "promises differential privacy"],
+	] as const)("follows version %s of its recipe", async (wording, present, absent) => {
+		const file = await fileOf(entries, wording === undefined ? {} : { wording });
+		expect(file.toString()).toContain(present);
+		expect(file.toString()).not.toContain(absent);
+		expect(recipeIn(file).wording).toBe(wording);
+		expect((await fileOf(entries, recipeIn(file))).equals(file)).toBe(true);
+	});
+
+	// If this fails, reports that were already issued do not verify. Add a wording version instead of changing a hash.
+	it.each([
+		["html", "0654cf1b2691c458"],
+		["json", "5e832f96ca4a4a35"],
+	] as const)("is frozen in version 2, as %s", async (format, hash) => {
+		const file = await fileOf(entries, { format, wording: 2 });
+		expect(createHash("sha256").update(file).digest("hex").slice(0, 16)).toBe(hash);
+	});
+
+	it("cannot be a version that this release does not know", async () => {
+		await expect(fileOf(entries, { wording: 3 as never })).rejects.toThrow("wording");
 	});
 });
 
