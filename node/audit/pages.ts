@@ -13,25 +13,29 @@ const AREAS = [...new Set(TYPES.map((type) => type.split(".")[0]))].sort();
 const name = z.string().min(1).max(256);
 const typeOrArea = name.refine(
 	(given) => typesOf(given).length > 0,
-	`give a type such as job.ended, or one of ${AREAS.join(", ")}`,
+	`expected an entry type such as job.ended, or one of ${AREAS.join(", ")}`,
 );
 
 export const entryQuerySchema = z.strictObject({
-	from: z.int().min(0).optional().describe("first index; without it the newest entries"),
-	to: z.int().min(0).optional().describe("index after the last; for paging back from the newest entries"),
+	from: z.int().min(0).optional().describe("index of the first entry; omit it to get the newest entries"),
+	to: z
+		.int()
+		.min(0)
+		.optional()
+		.describe("index after the last entry; use it to page back from the newest entries"),
 	limit: z.int().min(0).max(1000).default(100),
 	types: z
 		.array(typeOrArea)
 		.min(1)
 		.max(100)
 		.optional()
-		.describe("such as job.ended, or job for all of that area"),
-	job: name.optional().describe("its id, or the beginning of it"),
+		.describe("entry types such as job.ended, or an area such as job"),
+	job: name.optional().describe("job ID or a prefix of it"),
 	dataset: name.optional(),
 	actor: name.optional(),
 	since: z.iso.datetime({ offset: true }).optional(),
 	until: z.iso.datetime({ offset: true }).optional(),
-	waitSeconds: z.int().min(0).max(20).default(0).describe("for the log to reach `from`"),
+	waitSeconds: z.int().min(0).max(20).default(0).describe("how long to wait for the log to reach `from`"),
 });
 
 interface Page {

@@ -74,8 +74,8 @@ export class Inbox implements InboxService {
 		if (found !== undefined && another === undefined) return found;
 		const why =
 			found === undefined
-				? `no request ${prefix} waits for this organization`
-				: `several requests begin with ${prefix}; give more of the id`;
+				? `no request ${prefix} is waiting for this organization`
+				: `several requests begin with ${prefix}; enter more of the ID`;
 		throw new AlthingError("inbox.not_found", `${why}; \`althing inbox\` lists them`, { request: prefix });
 	}
 

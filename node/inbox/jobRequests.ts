@@ -87,7 +87,7 @@ function jobFacts(
 	const recipients = to ?? (comparesKeys && alignment === undefined ? data.from : undefined);
 	return factsOf({
 		Purpose: spec.description || "not stated",
-		"Data set": isLent ? spec.data.set : "none: this organization only computes",
+		Dataset: isLent ? spec.data.set : "none: this organization only computes",
 		Columns: isLent && own !== undefined ? columnsText(spec, own) : undefined,
 		Technique: `${words(spec.technique)}, ${rounds} ${rounds === 1 ? "round" : "rounds"}`,
 		Computes: settingsText({ ...recorded.model, privacy: undefined, parameters: detail.parameters }),
@@ -95,14 +95,14 @@ function jobFacts(
 			promise === undefined
 				? EXACT_TEXT
 				: `${exactStated(disclosure).length > 0 ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta.toExponential()} over all rounds (${words(promise.mechanism)})`,
-		"Records of": data.from?.map(nameOf).join(", "),
+		"Records from": data.from?.map(nameOf).join(", "),
 		Result: settingsText(result),
 		"Result goes to":
 			recipients
 				?.filter((peer) => peer !== data.publishedBy)
 				.map(nameOf)
 				.join(", ") ??
-			(data.publishedBy === undefined ? "all who take part" : "the organization that queries the list"),
+			(data.publishedBy === undefined ? "all participants" : "the organization that queries the list"),
 	});
 }
 
@@ -123,7 +123,7 @@ export function columnsRead(
 
 function columnsText(spec: ResolvedSpecification, own: OwnColumns): string {
 	if (own.columns?.length === 0 && traitsOf(spec).columns === undefined)
-		return "all that this organization's trainer reads";
+		return "all columns that this organization's trainer reads";
 	const { label, key } = own.description;
 	const marked = columnsRead(spec, own).map((column) => {
 		if (keyColumnsOf({ key }).includes(column)) return `${column} (key)`;
@@ -150,8 +150,8 @@ function warningsOf(
 		showsContributions &&
 			"Other participants see this organization's contribution individually, not only in a sum.",
 		start?.noised === false &&
-			"It starts from a model that its submitter chose, which can single out records.",
-		retainUntil < today && `The data set was to be kept until ${retainUntil} only.`,
+			"The job starts from a model that its submitter chose, which can single out records.",
+		retainUntil < today && `The dataset was to be retained only until ${retainUntil}.`,
 		...(detail.notices ?? []),
 	].filter((warning) => typeof warning === "string");
 }

@@ -34,7 +34,7 @@ function charterRequest(request: PendingRequest, members: Members): InboxDetail 
 		summary: `${approvals.length} of ${approvalsNeeded} approvals`,
 		facts: factsOf({
 			"Invited by": joins ? nameOf(sponsor) : undefined,
-			"Peer id": kind === "amend" ? undefined : subject,
+			"Peer ID": kind === "amend" ? undefined : subject,
 			"Declared records": declared?.records?.toString(),
 			"Declared software": declared?.software,
 			"Invitation expires": request.expiresAt,
@@ -44,7 +44,7 @@ function charterRequest(request: PendingRequest, members: Members): InboxDetail 
 		}),
 		stated: [],
 		warnings: joins
-			? ["Whoever holds the invitation can ask: confirm the peer id with the organization."]
+			? ["Anyone who holds the invitation can ask to join. Confirm the peer ID with the organization."]
 			: [],
 		decisions: members.map(({ peer, organization, self }) => ({
 			peer,
@@ -60,16 +60,16 @@ export function openingRequest(request: OpeningRequest): InboxDetail {
 	return {
 		id: requestIdOf(request),
 		kind: "opening",
-		title: `Open ${files.map(({ name }) => name).join(", ")}`,
+		title: `Decrypt ${files.map(({ name }) => name).join(", ")}`,
 		askedBy: organization,
-		summary: "sealed to the federation",
+		summary: "encrypted to the federation's key",
 		facts: factsOf({
 			Files: files.map(({ name, sizeBytes }) => `${name} (${sizeBytes} bytes)`).join(", "),
 			Sealed: sealedAt,
-			"Note of who sealed it": note,
+			"Note from the sender": note,
 		}),
 		stated: [],
-		warnings: [`Once enough members agree, ${organization} can read these files for good.`],
+		warnings: [`Once enough members agree, ${organization} can read these files permanently.`],
 		decisions: [],
 	};
 }

@@ -41,7 +41,7 @@ export function startIntegrations(
 	/** @param work ends when the signal has aborted, and it writes no more to the store */
 	function run(integration: string, work: () => Promise<void>): void {
 		const ended = work().catch((error: unknown) => {
-			if (!signal.aborted) node.log.warn({ err: error, integration }, "an integration has ended");
+			if (!signal.aborted) node.log.warn({ err: error, integration }, "an integration has stopped");
 		});
 		running.push(ended);
 	}
@@ -61,7 +61,7 @@ export function startIntegrations(
 			if (tracking !== undefined) return tracking;
 			throw new AlthingError(
 				"mlflow.not_configured",
-				"No MLflow is configured. Set mlflow.url in node.yaml and restart the node.",
+				"MLflow is not configured. Set mlflow.url in node.yaml and restart the node.",
 			);
 		},
 		async stop() {

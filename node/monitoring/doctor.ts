@@ -78,7 +78,7 @@ function clock(): Check {
 		name: "clock",
 		state: "warning",
 		detail,
-		remedy: "keep the clock with NTP: invitations expire by it",
+		remedy: "synchronize the clock with NTP, because invitation expiry depends on it",
 	};
 }
 
@@ -99,7 +99,7 @@ async function membersClocks({ chain, network }: Federation): Promise<Check[]> {
 			state: "warning",
 			detail: `${seconds} s ${middle < 0 ? "ahead of" : "behind"} ${compared}`,
 			remedy:
-				"set this machine's clock by NTP: budgets are renewed and expire by it, and invitations as well",
+				"synchronize this machine's clock with NTP, because budget renewal, budget expiry and invitations depend on it",
 		},
 	];
 }
@@ -111,8 +111,8 @@ function budgetClock({ wallMs, trustedMs, hasJumped }: BudgetTime): Check[] {
 		{
 			name: "budgets' clock",
 			state: "warning",
-			detail: `the clock is ${days} days ahead of when this node last ran: no budget is renewed by it yet`,
-			remedy: "if it is right now, say so: `althing budget clock --confirm`",
+			detail: `the clock is ${days} days ahead of when this node last ran, so budget renewal is paused`,
+			remedy: "if the clock is correct, run `althing budget clock --confirm`",
 		},
 	];
 }
@@ -122,15 +122,25 @@ function budgets(accounts: readonly AccountStanding[]): Check[] {
 	return accounts.flatMap(({ id, frozen, epsilonLimit, epsilonLeft }): Check[] => {
 		const name = `budget ${id}`;
 		if (frozen !== undefined) {
-			const detail = `frozen${frozen === "" ? "" : `: ${frozen}`}. Nothing private runs on it`;
+			const detail = `frozen${frozen === "" ? "" : `: ${frozen}`}. No differentially private job can use it`;
 			return [
-				{ name, state: "warning", detail, remedy: `when that is settled: althing budget unfreeze ${id}` },
+				{
+					name,
+					state: "warning",
+					detail,
+					remedy: `when the cause is resolved, run: althing budget unfreeze ${id}`,
+				},
 			];
 		}
 		if (epsilonLeft > SPENT_SHARE * epsilonLimit) return [];
 		const detail = `spent: epsilon ${epsilonLeft.toPrecision(2)} of ${epsilonLimit} is left`;
 		return [
-			{ name, state: "warning", detail, remedy: "jobs that need it are refused; its limit is yours to set" },
+			{
+				name,
+				state: "warning",
+				detail,
+				remedy: "jobs that need this budget are refused; your organization sets its limit",
+			},
 		];
 	});
 }
@@ -143,14 +153,14 @@ async function files(
 	for (const { name, path } of datasets.filter((one) => !one.path.includes("://"))) {
 		const reason = await access(path, constants.R_OK).then(
 			() => undefined,
-			(error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? "is not there" : "may not be read"),
+			(error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? "is missing" : "is not readable"),
 		);
 		if (reason === undefined) continue;
 		lost.push({
 			name: `data set ${name}`,
 			state: "failed",
 			detail: `its file ${path} ${reason}`,
-			remedy: `put it back and let this user read it, or forget the data set: althing data rm ${name}`,
+			remedy: `restore the file and make it readable by this user, or remove the dataset: althing data rm ${name}`,
 		});
 	}
 	const all = {
@@ -190,8 +200,8 @@ function versions({ chain, network }: Federation): Check[] {
 		state: isBehind ? "failed" : "warning",
 		detail,
 		remedy: isBehind
-			? "upgrade this node: docs/operations.md says how"
-			: "tell them; rounds go on without them as long as a quorum is connected",
+			? "upgrade this node: see docs/how-to/backup-and-upgrade.md"
+			: "ask them to upgrade; rounds continue without them while a quorum is connected",
 	}));
 }
 
@@ -205,11 +215,11 @@ function federation(node: Federation): Check[] {
 				state: "warning",
 				detail:
 					chain !== undefined
-						? `no member of ${chain.head.federation} any more`
+						? `no longer a member of ${chain.head.federation}`
 						: network === undefined
 							? "none"
 							: "waiting for admission",
-				remedy: "found one with `althing federation create`, or join with a ticket",
+				remedy: "create one with `althing federation create`, or join with a ticket",
 			},
 		];
 	}
@@ -229,8 +239,8 @@ function federation(node: Federation): Check[] {
 					detail: `${missing} of ${n - 1} other members are not connected: ${status.missingMembers.map((peer) => node.organizations().get(peer) ?? peer).join(", ")}`,
 					remedy:
 						up >= q
-							? "they may be down; rounds go on without them"
-							: "no quorum: check the network and ask the others",
+							? "they may be down; rounds continue without them"
+							: "no quorum: check the network and contact the other members",
 				};
 	return [
 		decisions(
@@ -255,14 +265,14 @@ function decisions(charter: string, { corruption, members }: Electorate, { rules
 	const name = "federation";
 	const n = members.length;
 	if (n < rules.minimumCohort) {
-		const detail = `${charter}; jobs take ${rules.minimumCohort} members`;
+		const detail = `${charter}; jobs require ${rules.minimumCohort} members`;
 		return { name, state: "warning", detail, remedy: "invite more with `althing federation invite`" };
 	}
 	if (n - corruption >= quorum({ corruption, members })) return { name, state: "ok", detail: charter };
 	return {
 		name,
 		state: "warning",
-		detail: `${charter}; the ${corruption} that may be corrupt could hold up every decision`,
+		detail: `${charter}; the ${corruption} that may be corrupt could block every decision`,
 		remedy: "admit one more member",
 	};
 }

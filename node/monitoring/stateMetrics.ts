@@ -62,73 +62,73 @@ const perMember = (help: string, value: (link: PeerView | undefined) => Value): 
 
 /** Those that end in `_total` are counters, the others gauges. */
 export const STATE_METRICS: Readonly<Record<string, StateMetric>> = {
-	althing_build_info: by("version", "Always 1, with the release that runs.", ({ status }) => ({
+	althing_build_info: by("version", "Always 1, labeled with the running version.", ({ status }) => ({
 		[status.version]: 1,
 	})),
 
 	althing_budget_limit_epsilon: perAccount(
-		"An account's limit on epsilon.",
+		"Epsilon limit of the account.",
 		({ account }) => account.limits.epsilon,
 	),
 	althing_budget_limit_delta: perAccount(
-		"An account's limit on delta.",
+		"Delta limit of the account.",
 		({ account }) => account.limits.delta,
 	),
-	althing_budget_spent_epsilon: perAccount("Epsilon spent in the present period.", (use) => use.epsilonSpent),
+	althing_budget_spent_epsilon: perAccount("Epsilon spent in the current period.", (use) => use.epsilonSpent),
 	althing_budget_remaining_epsilon: perAccount(
-		"The limit less what is spent or delegated.",
+		"Epsilon limit minus spent and delegated epsilon.",
 		(use) => use.epsilonRemaining,
 	),
 	althing_budget_used_ratio: perAccount(
-		"Epsilon spent over the limit less what is delegated.",
+		"Epsilon spent, as a fraction of the limit minus delegated epsilon.",
 		(use) => use.usedRatio,
 	),
 	althing_budget_expiry_timestamp_seconds: perAccount(
-		"When an account expires, if it does.",
+		"Expiry time of the account, if it has one.",
 		({ account }) => (account.expiresAt === undefined ? undefined : seconds(Date.parse(account.expiresAt))),
 	),
 	althing_budget_unlisted_used_ratio: single(
-		"The highest used ratio among accounts without series of their own.",
+		"Highest used ratio among accounts that have no series of their own.",
 		({ budgets }) => budgets.unlistedRatio,
 	),
 	althing_budget_accounts: by(
 		"state",
-		"Accounts other than those of single jobs.",
+		"Number of accounts, excluding per-job accounts.",
 		({ budgets }) => budgets.counts,
 	),
 	althing_epsilon_spent: by(
 		"dataset",
-		"Epsilon spent of a data set at its budget's delta.",
+		"Epsilon spent on a dataset, at its budget's delta.",
 		({ budgets }) => budgets.epsilonByDataset,
 	),
 
 	althing_jobs_running: single(
-		"Jobs that run here, or wait for other members.",
+		"Jobs on this node that are running or waiting for other members.",
 		({ status }) => status.runningJobs,
 	),
-	althing_jobs_ended_total: by("state", "Jobs that ended here.", ({ counts }) => counts.endedJobs),
+	althing_jobs_ended_total: by("state", "Jobs that ended on this node.", ({ counts }) => counts.endedJobs),
 	althing_worker_threads: single(
-		"Threads that may compute at once.",
+		"Maximum number of concurrent worker threads.",
 		({ resources }) => resources.workers.threads,
 	),
-	althing_worker_tasks: by("state", "Tasks of the worker threads.", ({ resources: { workers } }) => ({
+	althing_worker_tasks: by("state", "Worker thread tasks.", ({ resources: { workers } }) => ({
 		running: workers.runningTasks,
 		waiting: workers.waitingTasks,
 	})),
 
-	althing_federation_members: single("Members by the charter.", ({ resources }) => resources.links?.members),
+	althing_federation_members: single(
+		"Number of members in the charter.",
+		({ resources }) => resources.links?.members,
+	),
 	althing_federation_reachable_members: single(
-		"Connected members, and this one.",
+		"Connected members, including this node.",
 		({ resources }) => resources.links?.reachable,
 	),
 	althing_federation_quorum_members: single(
-		"Members that a decision needs.",
+		"Number of members required for a quorum.",
 		({ resources }) => resources.links?.quorum,
 	),
-	althing_peer_connected: perMember(
-		"1 while there is a link to a member.",
-		(link) => link?.connected === true,
-	),
+	althing_peer_connected: perMember("1 if the member is connected.", (link) => link?.connected === true),
 	althing_peer_round_trip_seconds: perMember("Round-trip time of the last heartbeat.", (link) =>
 		link?.connected ? seconds(link.rttMs) : undefined,
 	),
@@ -146,26 +146,26 @@ export const STATE_METRICS: Readonly<Record<string, StateMetric>> = {
 		({ resources }) => seconds(resources.clock.aheadMs),
 	),
 	althing_clock_jumped: single(
-		"1 while budgets are not renewed because the clock has jumped.",
+		"1 while budget renewal is paused because the clock jumped.",
 		({ resources }) => resources.clock.hasJumped,
 	),
 
-	althing_audit_entries: single("Entries of the audit log.", ({ witnessing }) => witnessing.size),
+	althing_audit_entries: single("Number of audit log entries.", ({ witnessing }) => witnessing.size),
 	althing_audit_witnessed_entries: single(
-		"Entries under a checkpoint with enough cosignatures.",
+		"Entries covered by a checkpoint with enough cosignatures.",
 		({ witnessing }) => witnessing.logs.find(({ self }) => self)?.cosignedSize,
 	),
 	althing_audit_witnesses_overdue: single(
-		"1 while a checkpoint has had time to be cosigned, and is not.",
+		"1 while the cosignatures of a checkpoint are overdue.",
 		({ lacksWitnesses }) => lacksWitnesses,
 	),
 	althing_audit_alarms: single(
-		"Members whose logs have checkpoints that contradict each other.",
+		"Members whose logs have conflicting checkpoints.",
 		({ witnessing }) => witnessing.logs.filter(({ alarm, member, self }) => alarm && (member || self)).length,
 	),
 	althing_audit_events_total: by(
 		"type",
-		"Events of the audit log that an operator watches.",
+		"Audit log events that are relevant to operators.",
 		({ counts }) => counts.events,
 	),
 };

@@ -16,7 +16,7 @@ export function attestationNamed(id: string): Attestation {
 	if (found !== undefined) return found;
 	throw new AlthingError(
 		"compliance.attestation_not_found",
-		`There is no attestation ${id}. They are named like GDPR-01-a: \`althing compliance status GDPR-01\` lists those of a control.`,
+		`There is no attestation ${id}. Attestation IDs look like GDPR-01-a. Run \`althing compliance status GDPR-01\` to list those of a control.`,
 		{ attestation: id },
 	);
 }
@@ -88,7 +88,7 @@ export function excludable(subject: string): string {
 	if (control.appliesWhen === undefined)
 		throw new AlthingError(
 			"compliance.always_applies",
-			`${control.id} applies wherever its law does. If the law does not, declare that of the law.`,
+			`${control.id} applies wherever its law does. If the law does not apply, declare the whole law not applicable.`,
 			{ subject },
 		);
 	return control.id;

@@ -177,7 +177,7 @@ describe("vertical learning among nodes", () => {
 		};
 		const { id } = await fleet.node(0).call("job.submit", { spec });
 		expect(await approve(id)).toMatchObject({
-			facts: { "Data set": expect.stringMatching(/^none/), Privacy: "exact, no differential privacy" },
+			facts: { Dataset: expect.stringMatching(/^none/), Privacy: "exact, no differential privacy" },
 		});
 		const away = fleet.node(1);
 		await away.untilJob(id, ({ round }) => (round ?? 0) >= 1);
@@ -211,7 +211,7 @@ describe("vertical learning among nodes", () => {
 		const { id } = await fleet.node(0).call("job.submit", { spec });
 		const { facts, budget } = await approve(id);
 		expect([facts.Result, facts.Columns, budget]).toEqual(["count", undefined, undefined]);
-		expect(facts["Result goes to"]).toBe(facts["Records of"]);
+		expect(facts["Result goes to"]).toBe(facts["Records from"]);
 		await fleet.node(0).until("the comparison", async () => {
 			const { state, now } = await fleet.node(0).call("job.status", { job: id });
 			expect(now?.members.length).toBe(state === "completed" ? undefined : 3);

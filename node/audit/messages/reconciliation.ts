@@ -141,7 +141,7 @@ export class Reconciliation {
 				(await network.request(peer, METHOD, packet, { signal: this.#stopped.signal })).body,
 			);
 		} catch (error) {
-			log.debug({ peer, err: error }, "a member did not say what it has sent");
+			log.debug({ peer, err: error }, "a member did not answer a message reconciliation request");
 			return undefined;
 		}
 	}
@@ -150,7 +150,7 @@ export class Reconciliation {
 		const member = this.#member(peer);
 		const question = decodeQuestion(body);
 		if (member.questions >= QUESTIONS_PER_INTERVAL)
-			throw new AlthingError("network.busy", "messages were compared a moment ago; ask again later");
+			throw new AlthingError("network.busy", "too many reconciliation requests; try again later");
 		member.questions += 1;
 		return { body: encodeCanonical((await member.outgoing.answer(question)) as never) };
 	}
@@ -163,7 +163,7 @@ export class Reconciliation {
 		await Promise.all(kept.map((finding) => audit.append<Finding["type"]>(finding)));
 		for (const { type, facts } of kept) {
 			if (type !== "messages.disputed") continue;
-			const message = `the audit log of ${facts.peer} leaves out ${facts.omitted} messages that arrived here, and names ${facts.invented} that did not`;
+			const message = `the audit log of ${facts.peer} omits ${facts.omitted} messages that this node received, and lists ${facts.invented} that it did not receive`;
 			log.error(facts, message);
 			publish({ type: "audit.disputed", data: { ...facts, message } });
 		}

@@ -18,7 +18,7 @@ export function alarmView({ reason, known, shown, unixMs }: Alarm, organization:
 		reason,
 		message: `The audit log of ${organization} ${what}.`,
 		remedy:
-			"That node goes on only under a new identity: stop it, `althing backup`, `althing restore`, and join again. The members expel the old one.",
+			"That node can continue only under a new identity: stop it, run `althing backup` and `althing restore`, and join again. The members then expel the old identity.",
 		at: new Date(unixMs).toISOString(),
 		known: noteOf(known),
 		shown: noteOf(shown),
@@ -41,7 +41,7 @@ export function witnessingChecks({ logs, signedSize }: WitnessingView, lacksWitn
 				name,
 				state: "warning",
 				detail: `${detail}, but too few members cosign`,
-				remedy: "`althing peers` shows who is away",
+				remedy: "run `althing peers` to see which members are offline",
 			}
 		: { name, state: "ok", detail };
 	return [own, ...alarms];

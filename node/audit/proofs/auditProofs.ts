@@ -76,7 +76,7 @@ export class AuditProofs implements AuditProofService {
 		if (witnesses.length < required) {
 			throw new AlthingError(
 				"audit.not_ready",
-				`A policy needs the keys of ${required} witnesses, and ${witnesses.length} are known here. Ask again when more members are connected.`,
+				`A policy needs the keys of ${required} witnesses, but this node knows ${witnesses.length}. Try again when more members are connected.`,
 			);
 		}
 		const owner = checkpoints.organizationOf(log.member);
@@ -114,7 +114,7 @@ export class AuditProofs implements AuditProofService {
 		const detail = `the verification of ${last.time} found ${last.facts.flaw}`;
 		return [
 			...checks,
-			{ name: "audit entries", state: "failed", detail, remedy: "`althing audit verify` says more" },
+			{ name: "audit entries", state: "failed", detail, remedy: "run `althing audit verify` for details" },
 		];
 	}
 
@@ -226,7 +226,7 @@ export class AuditProofs implements AuditProofService {
 		if (others.length > 0)
 			throw new AlthingError(
 				"audit.ambiguous",
-				`Several nodes have this name. Name one: ${named.join(", ")}.`,
+				`Several nodes have this name. Specify one by its peer ID: ${named.join(", ")}.`,
 			);
 		const keys = state.keys.get(peer);
 		if (keys === undefined) throw noLog();
@@ -238,13 +238,13 @@ function requireSigned(size: number, checkpoint: CheckpointView): void {
 	if (size <= checkpoint.size) return;
 	throw new AlthingError(
 		"audit.unsigned",
-		`This node signs nothing beyond its first ${checkpoint.size} entries, since its log contradicts itself. \`althing audit witnesses\` says how to go on.`,
+		`This node signs nothing beyond its first ${checkpoint.size} entries, because its log contradicts itself. Run \`althing audit witnesses\` to see how to recover.`,
 	);
 }
 
 function noLog(): AlthingError {
 	return new AlthingError(
 		"audit.log_not_found",
-		"This node has witnessed no log of such a member. `althing audit witnesses` lists those that it has.",
+		"This node has not witnessed that member's log. Run `althing audit witnesses` to list the logs that it has witnessed.",
 	);
 }

@@ -44,7 +44,7 @@ export async function verifyStoredLog(
 		if (!equalBytes(tree.head().root, expected.root))
 			throw new AlthingError(
 				"audit.altered",
-				`Entries ${from} to ${expected.size - 1} are not those that were written.`,
+				`Entries ${from} to ${expected.size - 1} differ from those that were written.`,
 			);
 	};
 	try {

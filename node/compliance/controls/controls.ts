@@ -42,7 +42,7 @@ export function startControls(parts: ControlParts, pauseMs = PAUSE_MS): Controls
 	async function watch(): Promise<void> {
 		while (!signal.aborted)
 			await pass().catch((error: unknown) => {
-				if (!signal.aborted) parts.log.warn({ err: error }, "the controls were not assessed");
+				if (!signal.aborted) parts.log.warn({ err: error }, "failed to assess the compliance controls");
 			});
 	}
 

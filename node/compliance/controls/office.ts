@@ -59,7 +59,7 @@ export class ControlOffice implements ControlService {
 		if (standing !== "valid")
 			throw new AlthingError(
 				"compliance.attestation_not_found",
-				`${id} is ${standing}: there is nothing to withdraw.`,
+				`${id} is ${standing}, so there is nothing to withdraw.`,
 				{ attestation: id },
 			);
 		await this.#declare({ type: "attestation.withdrawn", facts: { attestation: id } }, call);

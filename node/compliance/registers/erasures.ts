@@ -100,7 +100,7 @@ export class Erasures {
 		if ((await this.#withdrawn.list()).some(({ content }) => content === own?.content))
 			throw new AlthingError(
 				"compliance.same_records",
-				`Data set ${dataset} has the very records that were withdrawn. Remove it, and add a file without those that are to be erased.`,
+				`Dataset ${dataset} contains exactly the records that were withdrawn. Remove it, and add a file without the records to be erased.`,
 				{ dataset },
 			);
 		const start =
@@ -132,7 +132,7 @@ export class Erasures {
 		if (others.length === 0) return;
 		throw new AlthingError(
 			"compliance.shared_budget",
-			`Dataset ${dataset} shares its privacy budget with ${others.join(", ")}, whose records are not exactly the same. Erasing it also removes those datasets and stops their jobs. Nothing was changed. To go on, repeat the command with --shared.`,
+			`Dataset ${dataset} shares its privacy budget with ${others.join(", ")}, whose records are not exactly the same. Erasing it also removes those datasets and stops their jobs. Nothing was changed. To continue, repeat the command with --shared.`,
 			{ datasets: others },
 		);
 	}
@@ -154,14 +154,14 @@ function requireRetrainable(id: string, affected: readonly AffectedJob[]): void 
 	if (found === undefined)
 		throw new AlthingError(
 			"compliance.not_affected",
-			`Job ${id} contains no data set that was withdrawn; \`althing compliance erase\` comes first.`,
+			`Job ${id} is not affected by a withdrawn dataset. Run \`althing compliance erase\` first.`,
 			{ job: id },
 		);
 	const { retraining } = found;
 	if (retraining !== null && ["proposed", "running", "completed"].includes(retraining.state))
 		throw new AlthingError(
 			"compliance.already_retrained",
-			`Job ${retraining.job} repeats it, and is ${retraining.state}. Another would spend the budget again.`,
+			`Job ${retraining.job} already retrains it and is ${retraining.state}. Retraining again would spend the budget twice.`,
 			{ job: retraining.job },
 		);
 }
@@ -200,7 +200,7 @@ function requireUnaffected(
 	if (maker === undefined) return;
 	throw new AlthingError(
 		"compliance.affected_start",
-		`It would start from the model of job ${maker.job}, which contains the withdrawn records. Retrain that job first and let it finish, or say --start random, or --start with the hash of another model.`,
+		`The job would start from the model of job ${maker.job}, which contains the withdrawn records. Retrain that job first and let it finish, or pass --start random or --start with the hash of another model.`,
 		{ job: maker.job },
 	);
 }

@@ -91,7 +91,7 @@ export class Registers implements RegisterService {
 		if ((await this.#audit.latest(1, { dataset })).length > 0) return;
 		throw new AlthingError(
 			"data.not_found",
-			`The log knows no data set named ${dataset}; \`althing data ls\` lists them.`,
+			`The audit log has no dataset named ${dataset}. Run \`althing data ls\` to list datasets.`,
 			{ name: dataset },
 		);
 	}

@@ -37,7 +37,7 @@ export class Requests {
 		if (Date.parse(receivedOn) > Date.now() + AHEAD_MS)
 			throw new AlthingError(
 				"compliance.future_request",
-				`${receivedOn} is in the future. Give the day on which the request arrived.`,
+				`${receivedOn} is in the future. Enter the date on which the request arrived.`,
 			);
 		const { dueOn } = deadlineOf(law, right, receivedOn);
 		const facts = { reference: `R-${toHex(randomBytes(6))}`, law, right, receivedOn, dueOn };
@@ -51,12 +51,16 @@ export class Requests {
 		const { law, right, receivedOn, dueOn } = request.received.facts;
 		const { extendedTo } = deadlineOf(law, right, receivedOn);
 		const refusal = (why: string) =>
-			new AlthingError("compliance.not_extendable", `The time for ${reference} cannot be extended: ${why}.`, {
-				reference,
-			});
+			new AlthingError(
+				"compliance.not_extendable",
+				`The deadline for ${reference} cannot be extended: ${why}.`,
+				{
+					reference,
+				},
+			);
 		if (extendedTo === undefined) throw refusal(`${law.toUpperCase()} has no extension for ${right}`);
-		if (request.extended !== undefined) throw refusal("it has been extended once");
-		if (dayOf(now()) > dueOn) throw refusal(`it ran out on ${dueOn}`);
+		if (request.extended !== undefined) throw refusal("it has already been extended");
+		if (dayOf(now()) > dueOn) throw refusal(`it passed on ${dueOn}`);
 		const extended = await this.#audit.append({
 			type: "request.extended",
 			actor,
@@ -89,7 +93,7 @@ export class Requests {
 		if (request === undefined)
 			throw new AlthingError(
 				"compliance.request_not_found",
-				"There is no request with this reference; `althing compliance request ls` lists them.",
+				"There is no request with this reference. Run `althing compliance request ls` to list requests.",
 			);
 		if (request.closed !== undefined)
 			throw new AlthingError(

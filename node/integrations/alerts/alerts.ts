@@ -89,12 +89,12 @@ export class Alerts implements AlertService {
 	async resolve(id: string, actor: string): Promise<void> {
 		const alert = this.#store.firing().find((one) => one.id === id);
 		if (alert === undefined)
-			throw new AlthingError("alert.not_found", "No alert of this id is firing. See `althing alert list`.");
+			throw new AlthingError("alert.not_found", "No alert with this ID is firing. See `althing alert list`.");
 		const { resolvable, remedy, rule } = viewOf(alert);
 		if (!resolvable)
 			throw new AlthingError(
 				"alert.still_holds",
-				`This alert resolves by itself when its cause is gone. ${remedy}`,
+				`This alert resolves automatically when its cause is gone. ${remedy}`,
 			);
 		await this.#parts.store.audit.append({ type: "alert.resolved", actor, facts: { alert: id, rule } });
 		await this.#eventPoll.run(true);
@@ -140,8 +140,8 @@ export class Alerts implements AlertService {
 		throw new AlthingError(
 			"alert.route_not_found",
 			names === ""
-				? "There is no alert route. Add one under alerts.routes in node.yaml (docs/alerts.md), and restart the node."
-				: `There is no such alert route. There are: ${names}.`,
+				? "No alert route is configured. Add one under alerts.routes in node.yaml (docs/how-to/integrations.md), and restart the node."
+				: `There is no such alert route. Configured routes: ${names}.`,
 		);
 	}
 
@@ -169,7 +169,8 @@ export class Alerts implements AlertService {
 			destination: "",
 			waiting: 0,
 			undeliverable: deliveries.flatMap(({ owed }) => owed).length,
-			lastError: "It is not in node.yaml any more. A route of this name would get what it is owed.",
+			lastError:
+				"This route was removed from node.yaml. Add a route with the same name to deliver its pending notifications.",
 		}));
 	}
 }

@@ -192,12 +192,12 @@ export class Outbox {
 			performance.now() + Math.min(LONGEST_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** this.#failures);
 		this.#failures += 1;
 		if (this.#lastError !== reasonOf(error))
-			log.warn({ err: error, route: this.name }, "an alert route fails");
+			log.warn({ err: error, route: this.name }, "an alert route is failing");
 		this.#lastError = reasonOf(error);
 		publish({ type: "alert.delivery", data: { route: this.name, delivered: false } });
 	}
 }
 
 function reasonOf(error: unknown): string {
-	return error instanceof AlthingError ? error.message : "The node failed to send it.";
+	return error instanceof AlthingError ? error.message : "The node failed to send the notification.";
 }

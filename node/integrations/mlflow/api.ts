@@ -175,7 +175,7 @@ export function artifactFolder({ artifactUri }: Pick<Run, "artifactUri">): strin
 		return uri.pathname.slice(1);
 	throw new AlthingError(
 		"mlflow.no_artifact_proxy",
-		"This experiment's files do not pass through the tracking server. Start MLflow with --serve-artifacts and --artifacts-destination, and name a new mlflow.experiment in node.yaml.",
+		"The tracking server does not proxy this experiment's artifacts. Start MLflow with --serve-artifacts and --artifacts-destination, and set a new mlflow.experiment in node.yaml.",
 	);
 }
 

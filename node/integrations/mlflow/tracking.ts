@@ -166,7 +166,7 @@ export class MlflowTracking implements MlflowService {
 		} catch (error) {
 			const isGone = hasCode(error, "job.not_found") || hasCode(error, "federation.not_member");
 			if (signal.aborted || isGone) return;
-			const reason = error instanceof AlthingError ? error.message : "The node's log says what failed.";
+			const reason = error instanceof AlthingError ? error.message : "See the node's log for the error.";
 			if (this.#obstacles.get(id)?.reason !== reason)
 				log.warn({ err: error, job: id }, "a job could not be sent to MLflow; retrying");
 			this.#obstacles.set(id, { state: "retrying", reason });

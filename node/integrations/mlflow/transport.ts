@@ -96,10 +96,11 @@ function failure(asked: string, status: number, code: string | undefined): Althi
 	if (status === 429 || status >= 500) return error("mlflow.unavailable", "MLflow is down or overloaded.");
 	if (code === "RESOURCE_DOES_NOT_EXIST")
 		return error("mlflow.not_found", "It may have been deleted in MLflow.");
-	if (code === "RESOURCE_ALREADY_EXISTS") return error("mlflow.exists", "Somebody else has just created it.");
+	if (code === "RESOURCE_ALREADY_EXISTS")
+		return error("mlflow.exists", "Another client has just created it.");
 	if (code !== undefined) return error("mlflow.refused", "See MLflow's log.");
 	return error(
 		"mlflow.bad_answer",
-		"The answer is not MLflow's: check mlflow.url in node.yaml. Redirects are not followed.",
+		"The response is not from MLflow. Check mlflow.url in node.yaml. Redirects are not followed.",
 	);
 }

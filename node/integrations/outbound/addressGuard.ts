@@ -37,8 +37,10 @@ export function requireAllowed(
 	const named = host === address ? host : `${host} (${address})`;
 	const refuse = (why: string) => new AlthingError("egress.address_refused", `${named} ${why}.`, { host });
 	const scope = scopeOf(address);
-	if (scope === "reserved") throw refuse("is a link-local or reserved address: nothing is ever sent there");
+	if (scope === "reserved") throw refuse("is a link-local or reserved address, which is never allowed");
 	if (scope === "private" && !allowPrivate)
-		throw refuse("is a private address. If that is meant, set allowPrivate: true for it in node.yaml");
+		throw refuse(
+			"is a private address. To allow it, set allowPrivate: true for this destination in node.yaml",
+		);
 	if (scope === "public" && !isEncrypted) throw refuse("is a public address: use TLS");
 }

@@ -89,7 +89,7 @@ export async function withConnection<Result>(
 }
 
 function adviceOn(code: string): string {
-	if (code.endsWith("CERTIFICATE_REQUIRED")) return " It demands a client certificate.";
+	if (code.endsWith("CERTIFICATE_REQUIRED")) return " The server requires a client certificate.";
 	return /CERT|SIGNATURE/.test(code) ? " Check its certificate and certificateAuthority." : "";
 }
 

@@ -26,8 +26,10 @@ async function read(path: string, forbiddenMode: number): Promise<string> {
 		throw badFile(path, `cannot be read (${code})`);
 	};
 	const found = await stat(path).catch(unreadable);
-	if (!found.isFile() || found.size > MAX_BYTES) throw badFile(path, "is no plain file of at most 1 MiB");
-	if ((found.mode & forbiddenMode) !== 0) throw badFile(path, "is open to other users: chmod 600 it");
+	if (!found.isFile() || found.size > MAX_BYTES)
+		throw badFile(path, "is not a regular file of at most 1 MiB");
+	if ((found.mode & forbiddenMode) !== 0)
+		throw badFile(path, "is accessible to other users. Run chmod 600 on it");
 	const text = (await readFile(path, "utf8").catch(unreadable)).replace(/\r?\n$/, "");
 	if (text === "") throw badFile(path, "is empty");
 	return text;

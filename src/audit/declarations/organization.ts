@@ -2,13 +2,13 @@
 import { z } from "zod";
 
 const text = z.string().trim().min(1).max(200);
-const country = z.string().regex(/^[A-Z]{2}$/, "an ISO 3166-1 code such as DE is expected");
+const country = z.string().regex(/^[A-Z]{2}$/, "expected an ISO 3166-1 code such as DE");
 
 export const reason = z.string().trim().min(1).max(500);
 
 /** A document that the organization keeps: the node never sees it. */
 export const documentSchema = z.strictObject({
-	documentSha256: z.string().regex(/^[0-9a-f]{64}$/, "64 lower-case hexadecimal digits are expected"),
+	documentSha256: z.string().regex(/^[0-9a-f]{64}$/, "expected 64 lowercase hexadecimal digits"),
 	/** Where it is kept. */
 	reference: text.optional(),
 });

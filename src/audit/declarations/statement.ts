@@ -11,14 +11,18 @@ export const statementSchema = z
 	.strictObject({
 		purpose: text,
 		legalBasis: keyOf(LEGAL_BASES),
-		subjects: categories.min(1).describe("categories of people, never names"),
-		categories: categories.min(1).describe("of personal data"),
-		specialCategories: categories.describe("of GDPR Article 9(1); empty where there are none"),
+		subjects: categories.min(1).describe("categories of data subjects, never names"),
+		categories: categories.min(1).describe("categories of personal data"),
+		specialCategories: categories.describe(
+			"special categories under GDPR Article 9(1); empty if there are none",
+		),
 		specialCondition: keyOf(SPECIAL_CONDITIONS),
 		retainUntil: z.iso.date(),
-		transfers: text.describe("to third countries, with their safeguards; or that there are none"),
+		transfers: text.describe(
+			"transfers to third countries and their safeguards, or a statement that there are none",
+		),
 		hipaaPermission: keyOf(HIPAA_PERMISSIONS),
-		sponsor: text.describe("of the research: name, address and telephone number of its office"),
+		sponsor: text.describe("name, address and telephone number of the research sponsor's office"),
 	})
 	.partial();
 

@@ -11,7 +11,7 @@ const token = z.object({ tokenId: label, name: label, role: label, expiresAt: la
 export const accessEntries = {
 	"rpc.called": z
 		.object({ method: label, role: label, tokenId: label, session, calls })
-		.describe("A permitted call, before it is carried out. Never its parameters."),
+		.describe("A call was authorized and is about to run. Parameters are never logged."),
 	"rpc.refused": z
 		.object({ method: label, role: label, tokenId: label, session, code: label, calls })
 		.describe("A call with a valid token was forbidden or failed."),
@@ -26,7 +26,7 @@ export const accessEntries = {
 	"token.revoked": token.describe("An access token was revoked or replaced."),
 	"session.opened": z
 		.object({ session: label, tokenId: label, role: label, idleMinutes: count, sessionHours: count })
-		.describe("A browser signed in to the dashboard, under these limits."),
+		.describe("A browser signed in to the dashboard, with these session limits."),
 	"session.ended": z
 		.object({
 			session: label,

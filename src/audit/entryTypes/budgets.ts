@@ -20,13 +20,13 @@ export const budgetEntries = {
 			epsilonAfter: z.number().optional(),
 			epsilonLimit: z.number().optional(),
 		})
-		.describe("A mechanism was executed and charged, before its output left."),
+		.describe("A mechanism ran and was charged, before its output left the node."),
 	"budget.refunded": z
 		.object({ chargeId: label, attempt: count })
-		.describe("A charge was taken back: nothing of that attempt was released."),
+		.describe("A charge was refunded because the attempt released nothing."),
 	"budget.refused": z
 		.object({ code: label, round: count })
-		.describe("A charge was refused, and nothing left."),
+		.describe("A charge was refused, and nothing was released."),
 	"budget.changed": z
 		.object({
 			/** The ledger's name for it: `open`, `limits`, `freeze`, `renew` and so on. */

@@ -22,7 +22,7 @@ export const checkpointEntries = {
 			/** How many had to; 0 for a node by itself. */
 			required: count,
 		})
-		.describe("The first entries of this log are signed, and cosigned by enough other members."),
+		.describe("A checkpoint of this log was signed, and cosigned by a quorum of other members."),
 	"log.verified": z
 		.object({
 			size: count,
@@ -31,7 +31,7 @@ export const checkpointEntries = {
 			/** Code of what was found, where it does not hold. */
 			flaw: label.optional(),
 		})
-		.describe("All entries were hashed again and compared with every checkpoint."),
+		.describe("All entries were rehashed and compared with every checkpoint."),
 	"log.alarm": z
 		.object({
 			/** Whose log it is. */
@@ -44,5 +44,5 @@ export const checkpointEntries = {
 		.describe("A log has signed checkpoints that contradict each other."),
 	"log.exported": z
 		.object({ from: count, to: count })
-		.describe("Entries are handed to a caller, with proof."),
+		.describe("Entries were exported to a caller, with proof."),
 };

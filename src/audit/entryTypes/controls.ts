@@ -16,19 +16,21 @@ export const controlEntries = {
 			expiresAt: time,
 			...documentSchema.shape,
 		})
-		.describe("A person attests a statement of a control."),
-	"attestation.withdrawn": z.object({ attestation: label }).describe("An attestation was taken back."),
-	"compliance.profile": profileSchema.describe("What the organization says of itself."),
+		.describe("A person attested a statement of a control."),
+	"attestation.withdrawn": z.object({ attestation: label }).describe("An attestation was withdrawn."),
+	"compliance.profile": profileSchema.describe("The organization declared its profile."),
 	"compliance.applicability": z
 		.object({ subject: label, excludedBecause: reason.optional() })
-		.describe("A law or a control is declared not applicable, or applicable again."),
+		.describe("A law or control was declared not applicable, or applicable again."),
 	"compliance.agreement": agreementSchema
 		.extend({ peer: label })
-		.describe("The contract with another member, and that member's country."),
+		.describe("An agreement with another member was recorded, with that member's country."),
 	"compliance.reviewed": documentSchema
 		.extend({ through: count })
-		.describe("A person has reviewed the alarms up to this index."),
-	"compliance.due": z.object({}).describe("An expiry or a deadline has passed: the log's time moves on."),
+		.describe("A person reviewed the alarms up to this index."),
+	"compliance.due": z
+		.object({})
+		.describe("An expiry or deadline passed. This entry advances the log's time."),
 	"compliance.changed": z
 		.object({ states: z.record(label, z.enum(CONTROL_STATES)) })
 		.describe("Controls whose state has changed."),
@@ -39,17 +41,19 @@ export const controlEntries = {
 			openToOthers: z.array(label),
 			inClear: z.array(label),
 		})
-		.describe("The keystore's cost, files that others may reach, and files of the store with plaintext."),
+		.describe(
+			"The keystore's key derivation cost, files accessible to other users, and store files that contain plaintext.",
+		),
 	"observed.tokens": z
 		.object({
 			live: z.array(
 				z.object({ id: label, name: label, role: label, createdAt: time, expiresAt: time.nullable() }),
 			),
 		})
-		.describe("The access tokens that work."),
+		.describe("The active access tokens."),
 	"observed.cryptography": z
 		.object({ failed: z.array(label) })
-		.describe("Known-answer tests were run; these failed."),
+		.describe("Known-answer tests ran. Lists those that failed."),
 	"observed.connections": z
 		.object({ encryption: z.array(label) })
 		.describe("The security protocols that open connections have negotiated."),
@@ -63,10 +67,12 @@ export const controlEntries = {
 			/** Columns described as dates, or as ages with a bound above 90; absent where columns have no names. */
 			datesAndHighAges: z.array(label).optional(),
 		})
-		.describe("Whether a data set's file is as it was registered, and what its public description allows."),
+		.describe(
+			"Whether a dataset's file is unchanged since registration, and which dates and ages its schema allows.",
+		),
 	"observed.ledger": z
 		.object({ differences: count, overdrawn: count, logSize: count })
-		.describe("The privacy ledger was replayed against the releases, from when the log had this size."),
+		.describe("The privacy ledger was replayed against the releases, starting when the log had this size."),
 	"observed.attack": z
 		.object({
 			attacker: z.enum(["sums", "model"]),
@@ -75,5 +81,7 @@ export const controlEntries = {
 			claimedEpsilon: z.number(),
 			violated: z.boolean(),
 		})
-		.describe("Whether an audit with canaries refuted a privacy claim. Never the attack's rates."),
+		.describe(
+			"Whether a privacy audit with canaries refuted a privacy claim. The attack's success rates are never logged.",
+		),
 };

@@ -22,7 +22,7 @@ export const dataEntries = {
 			/** It was there before the log began, since this time. */
 			since: label.optional(),
 		})
-		.describe("A data set was registered."),
+		.describe("A dataset was registered."),
 	"data.budget_assigned": z
 		.object({
 			account: label,
@@ -39,6 +39,6 @@ export const dataEntries = {
 			furtherColumns,
 			recordsAtMost,
 		})
-		.describe("Records are about to be read. Of a job: each time it is taken up."),
-	"data.removed": z.object({}).describe("A data set was removed. Its budget stays."),
+		.describe("Records are about to be read. For a job, this is logged each time it starts or resumes."),
+	"data.removed": z.object({}).describe("A dataset was removed. Its budget is kept."),
 };

@@ -12,7 +12,7 @@ export const federationEntries = {
 			members: z.array(z.object({ peer: label, organization: label })),
 			rules: settings,
 		})
-		.describe("A version of the charter is in force here."),
+		.describe("A new version of the charter took effect on this node."),
 	"charter.answered": z
 		.object({
 			request: label,
@@ -30,14 +30,14 @@ export const federationEntries = {
 			holders: z.array(label).optional(),
 		})
 		.describe(
-			"The federation's key was made, refreshed or reshared, or this node's share recovered or destroyed.",
+			"The federation's key was generated, refreshed or reshared, or this node's share was recovered or destroyed.",
 		),
 	"key.repair": z
 		.object({ step: z.enum(["requested", "approved"]), peer: label, epoch: count })
 		.describe("A member asked for a repair of its share that needs approval, or a person approved it."),
 	"key.used": z
 		.object({ use: z.enum(["signature", "opening"]), request: label, asker: label })
-		.describe("This node lends its share of the key."),
+		.describe("This node used its key share to sign or decrypt."),
 	"peer.blamed": z
 		.object({
 			peer: label,
@@ -47,5 +47,5 @@ export const federationEntries = {
 			/** Repeated faults are counted, not written one by one. */
 			faults: count,
 		})
-		.describe("A member broke a protocol."),
+		.describe("A member violated a protocol."),
 };

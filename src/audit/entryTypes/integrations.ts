@@ -16,7 +16,7 @@ export const integrationEntries = {
 			sizeBytes: count,
 			sha256: digest,
 		})
-		.describe("Something is about to be sent to another system."),
+		.describe("Data is about to be sent to another system."),
 	"alert.tested": z
 		.object({
 			route: label,
@@ -25,5 +25,5 @@ export const integrationEntries = {
 			code: label.optional(),
 		})
 		.describe("A test was sent over an alert route."),
-	"alert.resolved": z.object({ alert: label, rule: label }).describe("A person has ended an alert."),
+	"alert.resolved": z.object({ alert: label, rule: label }).describe("A person resolved an alert."),
 };

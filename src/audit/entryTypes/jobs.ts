@@ -34,14 +34,18 @@ export const jobEntries = {
 			/** The statement that the approver saw. Absent in entries of earlier releases. */
 			disclosure: statedDisclosureSchema.optional(),
 		})
-		.describe("A job became known here."),
-	"job.accepted": z.object(decision).describe("This organization takes part, by policy or by a person."),
+		.describe("This node learned of a job proposal."),
+	"job.accepted": z
+		.object(decision)
+		.describe("This organization accepted a job, by policy or by a person's decision."),
 	"job.refused": z
 		.object({ ...decision, code: label.optional() })
-		.describe("This organization does not take part."),
+		.describe("This organization refused a job."),
 	"job.started": z
 		.object({ participants: z.array(organization) })
-		.describe("A job runs here with these participants, who get its results. Again when others join."),
+		.describe(
+			"A job started with these participants, who receive its results. Logged again when others join.",
+		),
 	"job.restarted": z
 		.object({
 			participant: organization,
@@ -49,10 +53,10 @@ export const jobEntries = {
 			/** This organization had shared its inputs in the attempt. */
 			afterInputs: z.boolean(),
 		})
-		.describe("An attempt at a multi-party computation was given up because a participant restarted."),
+		.describe("An MPC attempt was abandoned because a participant restarted."),
 	"job.ended": z
 		.object({ state: z.enum(["completed", "aborted", "rejected", "failed"]), code: label.optional() })
-		.describe("A job ended here."),
+		.describe("A job ended on this node."),
 	"release.made": z
 		.object({
 			/** A round's result goes to the job's participants, the others to the actor. */
@@ -68,8 +72,8 @@ export const jobEntries = {
 			/** By its job so far; absent without differential privacy. */
 			epsilonSpent: z.number().optional(),
 		})
-		.describe("The result of a round, a question or a tuning is made available."),
+		.describe("The result of a round, query or tuning run was released."),
 	"model.exported": z
 		.object({ model: label, format: label, file: label, sha256: digest, sizeBytes: count })
-		.describe("A file of a model is handed to a caller."),
+		.describe("A model file was exported to a caller."),
 };

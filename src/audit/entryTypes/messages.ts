@@ -12,13 +12,13 @@ const traffic = z.object({
 });
 
 export const messageEntries = {
-	"messages.sent": traffic.describe("Messages of a job that went to a member since the last such entry."),
+	"messages.sent": traffic.describe("Job messages sent to a member since the previous such entry."),
 	"messages.received": traffic
 		.extend({ senderIndex: count, senderLeafHash: digest })
 		.describe("The counterpart of a member's `messages.sent`, with that entry's index and hash."),
 	"messages.unconfirmed": z
 		.object({ peer: label, messages: count })
-		.describe("Messages could not be compared, as after a crash. No alarm."),
+		.describe("Messages could not be reconciled, for example after a crash. This is not an alarm."),
 	"messages.disputed": z
 		.object({
 			peer: label,
@@ -27,5 +27,5 @@ export const messageEntries = {
 			/** Delivered, says the sender, and never received here. */
 			invented: count,
 		})
-		.describe("An alarm: a member's log disagrees with what arrived here."),
+		.describe("An alarm: a member's log disagrees with what this node received."),
 };

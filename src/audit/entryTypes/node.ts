@@ -8,7 +8,7 @@ export const nodeEntries = {
 			/** Journal records from before there was a log, of which it says nothing; 0 for a new node. */
 			earlierRecords: count,
 		})
-		.describe("The first entry, with how many journal records are older than the log."),
+		.describe("The first entry, with the number of journal records that predate the log."),
 	"node.started": z
 		.object({
 			software: label,
@@ -20,12 +20,14 @@ export const nodeEntries = {
 			/** The run before did not stop in order: its last counted calls and messages may be missing. */
 			afterCrash: z.boolean(),
 		})
-		.describe("A start, with the release and the configuration in force."),
-	"node.stopped": z.object({}).describe("The node stopped in order."),
-	"node.failed": z.object({ code: label }).describe("An error ends the node."),
+		.describe("The node started, with this release and configuration."),
+	"node.stopped": z.object({}).describe("The node shut down cleanly."),
+	"node.failed": z.object({ code: label }).describe("The node stopped because of an error."),
 	"store.damaged": z.object({ part: label }).describe("Damage was found in a part of the store."),
 	"backup.made": z.object({ takenAt: z.iso.datetime(), sizeBytes: count }).describe("A backup was made."),
 	"backup.restored": z
 		.object({ takenAt: z.iso.datetime(), formerPeer: label })
-		.describe("This node was made of a backup. Earlier entries are the former node's, up to the backup."),
+		.describe(
+			"This node was restored from a backup. Earlier entries are the former node's, up to the backup.",
+		),
 };

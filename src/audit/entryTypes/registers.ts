@@ -10,22 +10,22 @@ const day = z.iso.date();
 
 export const registerEntries = {
 	"processing.stated": statementSchema.describe(
-		"Purpose, legal basis, categories and retention of a data set. Replaces the statement before.",
+		"The purpose, legal basis, categories and retention of a dataset were stated. Replaces the previous statement.",
 	),
 	"request.received": z
 		.object({ reference, law: z.enum(LAWS), right: z.enum(RIGHTS), receivedOn: day, dueOn: day })
-		.describe("An individual has made a request."),
-	"request.extended": z.object({ reference, dueOn: day }).describe("The time for its answer was extended."),
+		.describe("A data subject request was received."),
+	"request.extended": z.object({ reference, dueOn: day }).describe("The deadline of a request was extended."),
 	"request.closed": z
 		.object({ reference, outcome: z.enum(REQUEST_OUTCOMES) })
 		.describe("A request was answered."),
-	"model.continued": z.object({ start: digest }).describe("A job goes on from the model with this hash."),
+	"model.continued": z.object({ start: digest }).describe("A job starts from the model with this hash."),
 	"model.recorded": z
 		.object({ hash: digest, rounds: count })
-		.describe("A job's model after so many rounds, by the hash on its card."),
+		.describe("A job's model after this many rounds, identified by the hash on its model card."),
 	"erasure.ordered": z
 		.object({ reference: reference.optional() })
-		.describe("A data set is withdrawn, and what was trained on it so far is to be replaced."),
+		.describe("A dataset was withdrawn. Models trained on it so far are to be replaced."),
 	"erasure.retraining_requested": z
 		.object({ tokenId: label, start: digest.optional() })
 		.describe("A caller asked to retrain a job, and the policy requires a second person's approval."),
@@ -37,5 +37,5 @@ export const registerEntries = {
 		.describe("A job was proposed that repeats another without the withdrawn records."),
 	"report.made": z
 		.object({ laws: z.array(z.enum(LAWS)), format: label, logSize: count, sha256: digest })
-		.describe("A report on the first entries of this log is handed to a caller."),
+		.describe("A compliance report on the first entries of this log was generated for a caller."),
 };

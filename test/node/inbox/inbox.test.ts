@@ -49,7 +49,7 @@ function inboxOf(standing: string | undefined): Inbox {
 describe("the inbox", () => {
 	it("lists what needs an answer that this organization has not given", async () => {
 		expect((await inboxOf("member").list(context)).map(({ title, askedBy }) => [title, askedBy])).toEqual([
-			["Open m.onnx", "Clinic c"],
+			["Decrypt m.onnx", "Clinic c"],
 			["Admit Lab", "Lab"],
 			["Expel Clinic c", "Clinic b"],
 			["Amend the charter", "Clinic b"],

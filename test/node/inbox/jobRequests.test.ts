@@ -71,7 +71,7 @@ describe("a job as a request", () => {
 		const spec = example("mpc-sum.yaml");
 		const ofOthers = { ...spec, data: { ...spec.data, from: ["b", "c"] }, results: { to: ["b"] } };
 		const { facts } = requestFor(ofOthers);
-		expect(facts).toMatchObject({ "Records of": "Clinic b, Clinic c", "Result goes to": "Clinic b" });
+		expect(facts).toMatchObject({ "Records from": "Clinic b, Clinic c", "Result goes to": "Clinic b" });
 		expect(facts.Columns).toBeUndefined();
 	});
 

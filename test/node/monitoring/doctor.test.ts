@@ -46,7 +46,7 @@ test("the doctor warns where the members that may be corrupt could hold up every
 	expect((await examined(["a", "b", "c", "d"], 1 / 3))("federation")).toMatchObject({ state: "ok" });
 	const warned = (await examined(["a", "b", "c"], 1 / 3))("federation");
 	expect(warned).toMatchObject({ state: "warning" });
-	expect(warned?.detail).toContain("the 1 that may be corrupt could hold up every decision");
+	expect(warned?.detail).toContain("the 1 that may be corrupt could block every decision");
 });
 
 test("the doctor says what the federation is protected against", async () => {
@@ -82,7 +82,7 @@ test("the doctor names what jobs are refused for: lost files, frozen and spent b
 	});
 	expect(check("data set gone")).toMatchObject({
 		state: "failed",
-		detail: expect.stringContaining("is not there"),
+		detail: expect.stringContaining("is missing"),
 	});
 	expect([check("data set here"), check("data set elsewhere"), check("budget here")]).toEqual([
 		undefined,
@@ -93,6 +93,6 @@ test("the doctor names what jobs are refused for: lost files, frozen and spent b
 	expect(check("budget clinic")?.detail).toContain("frozen: inquiry");
 	expect(check("federation")).toMatchObject({
 		state: "warning",
-		detail: expect.stringMatching(/jobs take 3 members$/),
+		detail: expect.stringMatching(/jobs require 3 members$/),
 	});
 });

@@ -77,7 +77,7 @@ function explain(error: Error & { code?: string; responseCode?: number }): never
 	if (code === "ETLS" || (code === "ESOCKET" && /certificate/i.test(message)))
 		throw new AlthingError(
 			"egress.no_tls",
-			"No TLS with the mail server, so nothing was sent. Check that it offers STARTTLS, its certificate and certificateAuthority.",
+			"Could not establish TLS with the mail server, so nothing was sent. Check its STARTTLS support, its certificate and certificateAuthority.",
 		);
 	if (responseCode === undefined) throw error;
 	if (code === "EAUTH")

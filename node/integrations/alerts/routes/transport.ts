@@ -22,7 +22,8 @@ const FINAL_STATUSES = new Set([400, 410, 413, 415, 422]);
 /** @throws AlthingError `egress.rejected`, `egress.bad_answer` */
 export function requireAccepted({ status }: { readonly status: number }): void {
 	if (status >= 200 && status < 300) return;
-	const advice = status >= 300 && status < 400 ? " Redirects are not followed: give the final address." : "";
+	const advice =
+		status >= 300 && status < 400 ? " Redirects are not followed, so configure the final URL." : "";
 	const code = FINAL_STATUSES.has(status) ? "egress.rejected" : "egress.bad_answer";
 	throw new AlthingError(code, `The receiver answered with HTTP status ${status}.${advice}`, { status });
 }

@@ -40,6 +40,9 @@ async function readKeys(directory: string, file: string): Promise<Buffer[]> {
 		.map((secret) => {
 			const encoded = SECRET.exec(secret)?.[1];
 			if (encoded !== undefined) return Buffer.from(encoded, "base64");
-			throw badFile(file, "holds no signing secret. Make one with: echo whsec_$(openssl rand -base64 32)");
+			throw badFile(
+				file,
+				"does not contain a signing secret. Generate one with: echo whsec_$(openssl rand -base64 32)",
+			);
 		});
 }

@@ -115,6 +115,6 @@ it("lists a request that waits for a decision, without any route", { timeout }, 
 	const { pending } = await node.call("federation.pending", {});
 	await node.call("federation.approve", { requestId: pending[0]!.requestId });
 	await eventually(async () => expect(await decisions()).toMatchObject([{ state: "resolved" }]));
-	await expect(node.call("alert.test", {})).rejects.toThrow("There is no alert route");
+	await expect(node.call("alert.test", {})).rejects.toThrow("No alert route is configured");
 	expect((await node.stop()).stderr).not.toContain("could not be read");
 });

@@ -121,8 +121,8 @@ describe("a webhook", () => {
 	it.each([
 		["delivered", `${other}\n${SECRET}\n`, 0o640],
 		["status 401", other, 0o600],
-		["no signing secret", "whsec_short", 0o600],
-		["open to other users", SECRET, 0o644],
+		["does not contain a signing secret", "whsec_short", 0o600],
+		["accessible to other users", SECRET, 0o644],
 	])("by its secret: %s", async (outcome, secret, mode) => {
 		expect(await tested((await webhookReceiver()).route, secret, mode)).toContain(outcome);
 	});
