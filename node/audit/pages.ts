@@ -1,10 +1,10 @@
-/** The audit log a page at a time, for callers of the RPC. */
+/** Paginated queries of the audit log, for the admin RPC. */
 import { z } from "zod";
 import type { Entry, EntryType } from "../../src/audit/entry.ts";
 import { ENTRY_TYPES } from "../../src/audit/entryTypes/index.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 
-/** Looked through for one page, so that a search that finds little answers in time. */
+/** The most entries scanned for one page, so that a selective search still answers in time. */
 const SEARCHED_ENTRIES = 2 ** 17;
 
 const TYPES = Object.keys(ENTRY_TYPES) as EntryType[];

@@ -1,8 +1,11 @@
-/** Entries that others can cause at will: the first is written at once, its repetitions are counted. */
+/**
+ * Limits entries that outsiders can trigger at will. The first is written immediately, and repeats are
+ * counted.
+ */
 import type { NewEntry } from "../../src/audit/entry.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 
-/** The entry that stands for so many occurrences. */
+/** Builds the entry for this many occurrences. */
 type Counted = (times: number) => NewEntry;
 
 export class Repeats {
@@ -17,8 +20,9 @@ export class Repeats {
 	}
 
 	/**
-	 * Resolves when the first of its kind is on the disk.
-	 * @param counted has nothing in it that whoever causes it may choose freely: each kind takes memory and entries
+	 * Records an occurrence. Resolves when the first of its kind is durable.
+	 * @param counted must contain nothing that an attacker can choose freely, because each kind costs memory
+	 *   and entries
 	 */
 	async note(counted: Counted): Promise<void> {
 		const entry = counted(1);

@@ -1,7 +1,7 @@
-/** Values in words. */
+/** Formats values for the facts of an inbox request. */
 import type { InboxDetail } from "../api/operations/inbox.ts";
 
-/** In the order given, without those that say nothing. */
+/** Returns the facts in the given order, omitting empty ones. */
 export function factsOf(texts: Readonly<Record<string, string | undefined>>): InboxDetail["facts"] {
 	return Object.entries(texts).flatMap(([name, text]) => (text ? [{ name, text }] : []));
 }
@@ -10,7 +10,7 @@ export function words(name: string): string {
 	return name.replaceAll("_", " ");
 }
 
-/** Leaves none out: four or more that count upwards, such as an image's pixels, become `p0 to p63`. */
+/** Lists all names, abbreviating runs of four or more consecutive ones, such as pixels, to `p0 to p63`. */
 export function namesText(names: readonly string[]): string {
 	const runs: string[][] = [];
 	for (const name of names) {

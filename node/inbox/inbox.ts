@@ -1,4 +1,7 @@
-/** Everything that waits for a person of this organization. It keeps nothing: each area has its own requests. */
+/**
+ * The inbox: all requests that await a person's decision. It stores nothing, and collects the requests from
+ * each feature.
+ */
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
@@ -32,7 +35,7 @@ export class Inbox implements InboxService {
 		this.#parts = parts;
 	}
 
-	/** What has waited longest comes first. */
+	/** Returns the pending requests, oldest first. */
 	async list(context: CallContext): Promise<InboxItem[]> {
 		const nameOf = this.#names();
 		const jobs = this.#parts.jobs.waitingForPerson().map((job) => jobItem(job, nameOf));
@@ -56,7 +59,11 @@ export class Inbox implements InboxService {
 		});
 	}
 
-	/** Empty for what is no training. Reads no records and charges nothing. @throws as {@link show} */
+	/**
+	 * Returns the forecast of a training job, or an empty one for other requests. Reads no records and charges
+	 * nothing.
+	 * @throws as {@link show}
+	 */
 	async forecast(prefix: string, context: CallContext): Promise<InboxForecast> {
 		const found = await this.#find(prefix, context);
 		if (!("jobId" in found)) return {};

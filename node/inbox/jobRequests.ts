@@ -1,4 +1,6 @@
-/** A job of any technique, for the person who decides whether this organization's records take part. */
+/**
+ * Describes a proposed job of any technique to the person who decides whether this organization participates.
+ */
 
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Statement } from "../../src/audit/declarations/statement.ts";
@@ -17,7 +19,10 @@ export interface WaitingJob {
 	readonly jobId: string;
 	readonly spec: ResolvedSpecification;
 	readonly proposal: { readonly submitter: PeerId; readonly createdAt: string };
-	/** It has halted, after a lost sum without noise or at the key quota, and continues only if a person agrees. */
+	/**
+	 * Whether the job has halted, after a lost sum without noise or at the key quota, and needs approval to
+	 * continue.
+	 */
 	readonly awaitsAgreement: boolean;
 }
 
@@ -68,7 +73,7 @@ export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDeta
 	};
 }
 
-/** Keys of the jobs in which not everybody brings records, or learns the result. */
+/** The keys of jobs in which only some participants contribute records or receive the result. */
 interface Parties {
 	readonly data: { readonly from?: readonly PeerId[]; readonly publishedBy?: PeerId };
 	readonly results?: { readonly to?: readonly PeerId[] };
@@ -83,7 +88,7 @@ function jobFacts(
 	const { promise, rounds, recorded, bringsRecords, comparesKeys, alignment } = traitsOf(spec);
 	const { data, results: { to, ...result } = {} } = spec as Parties;
 	const isLent = bringsRecords?.(self) ?? true;
-	// Of a set intersection only those hear whose keys are compared.
+	// In PSI, only the parties whose keys are compared receive the result.
 	const recipients = to ?? (comparesKeys && alignment === undefined ? data.from : undefined);
 	return factsOf({
 		Purpose: spec.description || "not stated",

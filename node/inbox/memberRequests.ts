@@ -1,4 +1,4 @@
-/** What members ask for beside jobs: a change of the charter, or the opening of a sealed file. */
+/** Inbox requests other than jobs: charter changes and threshold decryption of files. */
 import type { Declaration } from "../../protocols/federation/index.ts";
 import type { OpeningRequest } from "../api/federation/decryption.ts";
 import type { FederationView, PendingRequest } from "../api/federation/membership.ts";
@@ -8,7 +8,7 @@ import { factsOf } from "./facts.ts";
 
 type Members = FederationView["members"];
 
-/** Those that need approval, and that this organization has not answered. */
+/** Returns the charter changes that need approval and that this organization has not answered. */
 export function charterRequests({
 	pending,
 	members,

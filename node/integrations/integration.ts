@@ -1,4 +1,7 @@
-/** What an integration has of the node: the admin RPC's methods and events, the audit log, and collections of its own. */
+/**
+ * The parts of the node that an integration may use: the admin RPC and its events, the audit log, and its own
+ * collections.
+ */
 
 import type { NewEvent } from "../api/call.ts";
 import type { Role } from "../api/common.ts";

@@ -1,4 +1,4 @@
-/** The daemon's component that runs integrations. Each is loaded when it is needed, and none can stop the node. */
+/** Runs the daemon's integrations. Each loads on demand, and its failure cannot stop the node. */
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { NewEvent } from "../api/call.ts";

@@ -1,10 +1,12 @@
-/** How much of each privacy budget is used. Only the most used accounts are told in detail. */
+/** Measures privacy budget usage for metrics. Only the most used accounts are reported individually. */
 import { setImmediate } from "node:timers/promises";
 import { type Account, isExpired, periodEndsAt } from "../../src/privacy/budget/account.ts";
 import type { BudgetLedger, Spent } from "../../src/privacy/budget/ledger.ts";
 
 export const LISTED_ACCOUNTS = 100;
-/** The shipped alert rules have the same thresholds. No job of use fits in the last hundredth. */
+/**
+ * The shipped alert rules use the same thresholds. The last 1% of a budget is too little for a useful job.
+ */
 const LOW_RATIO = 0.8;
 const SPENT_RATIO = 0.99;
 /** Between turns of the event loop, so that a scrape holds up no round. */

@@ -1,4 +1,7 @@
-/** What a running node can tell of its own health: clock, disk, training engine, federation, peers. */
+/**
+ * The health checks of `althing doctor`: clock, disk, training engines, datasets, budgets, federation and
+ * peers.
+ */
 import { access, constants } from "node:fs/promises";
 import { type Electorate, quorum } from "../../protocols/decision/index.ts";
 import { type Charter, electorateOf, protectionOf } from "../../protocols/federation/index.ts";

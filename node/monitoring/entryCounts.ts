@@ -1,4 +1,4 @@
-/** Counts what the audit log says has happened since the node started, so that no part has to count it too. */
+/** Counts audit log events since the node started, so that other components need no counters of their own. */
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 
 export class EntryCounts {

@@ -1,4 +1,4 @@
-/** Disk, clock, workers and links as figures, cheap enough to be read every few seconds. */
+/** Measures disk, clock, workers and connections, cheaply enough to be read every few seconds. */
 import { statfs } from "node:fs/promises";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { quorum } from "../../protocols/decision/index.ts";

@@ -1,6 +1,7 @@
 /**
- * The metrics that are read off a node's state, named after prometheus.io/docs/practices/naming. They are served
- * without a token: no count of records, no figure of the data, no person's name and no free text belongs here.
+ * Prometheus metrics derived from a node's state, named per prometheus.io/docs/practices/naming. They are
+ * served without authentication, so they must not contain record counts, statistics of the data, personal
+ * names or free text.
  */
 
 import type { WitnessingView } from "../api/compliance/auditProofs.ts";

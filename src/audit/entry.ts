@@ -18,9 +18,9 @@ export type EntryType = keyof typeof ENTRY_TYPES;
 export type FactsOf<Type extends EntryType> = z.output<(typeof ENTRY_TYPES)[Type]>;
 
 const subjectSchema = z.object({
-	/** Who caused it: the name of an access token, or a member's peer id. Absent where the node acted by itself. */
+	/** The name of an access token or a member's peer ID. Absent if the node acted on its own. */
 	actor: label.optional(),
-	/** Id of a job, or of a question or a tuning of this organization alone. */
+	/** The ID of a job, or of a local query or tuning run. */
 	job: label.optional(),
 	dataset: label.optional(),
 });
@@ -46,7 +46,7 @@ export const anyEntrySchema = z.object({
 
 type Stamp = Readonly<z.output<typeof stampSchema>>;
 
-/** What happened, before the log has given it a place. */
+/** An entry before the log assigns its index, time and salt. */
 export type NewEntry<Type extends EntryType = EntryType> = {
 	[T in Type]: { readonly type: T; readonly facts: FactsOf<T> } & Readonly<z.output<typeof subjectSchema>>;
 }[Type];

@@ -1,7 +1,7 @@
-/** Which entries of the audit log somebody asks for. */
+/** Filters for reading the audit log. */
 import type { Entry, EntryType } from "./entry.ts";
 
-/** All that is given has to hold. */
+/** An entry must match every field that is set. */
 export interface EntryFilter<Type extends EntryType = EntryType> {
 	/** First index; default 0. */
 	readonly from?: number | undefined;

@@ -5,7 +5,10 @@
 import type { z } from "zod";
 import type { statedDisclosureSchema } from "./statedDisclosureSchema.ts";
 
-/** How every exact result is described. It never reads as an epsilon of 0. */
+/**
+ * The description of every exact result, which must never read as an epsilon of 0. Compliance reports print
+ * this text, so changing it requires a new wording version (src/compliance/reporting/firstWording.ts).
+ */
 export const EXACT_TEXT = "exact, no differential privacy";
 
 export type StatedItem = StatedDisclosure["items"][number];

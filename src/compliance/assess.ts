@@ -1,4 +1,7 @@
-/** From a log to an assessment. Reads no clock and no state: the same entries and request give the same result anywhere. */
+/**
+ * Assesses compliance controls from an audit log. It reads no clock or other state, so the result is
+ * reproducible.
+ */
 
 import { CONTROL_STATES, type ControlState, LAWS } from "../audit/declarations/laws.ts";
 import type { Entry } from "../audit/entry.ts";

@@ -1,9 +1,7 @@
 /**
- * An assessment: where each control of some laws stands, by one node's audit log and nothing else. It says which
- * checks passed and which statements are on file, never that an organization keeps a law. Plain JSON; times are
- * ISO 8601 in UTC.
- *
- *     const assessment = assess(entries, { laws, scope, integrity });   // assess.ts; entries from index 0 on
+ * The types of an assessment: the state of each control, based only on one node's audit log. An assessment
+ * reports which checks passed and which attestations are on file, never that an organization complies with a
+ * law. It is plain JSON, with times in ISO 8601 UTC.
  */
 
 import type { ControlState, Law } from "../audit/declarations/laws.ts";
@@ -13,7 +11,10 @@ export function stateText(state: ControlState): string {
 	return state.replaceAll("_", " ");
 }
 
-/** What is assessed; every key narrows it. Without any: all that the node has done. */
+/**
+ * The scope of an assessment. Each key narrows it, and an empty scope covers everything that the node has
+ * done.
+ */
 export interface Scope {
 	readonly job?: string | undefined;
 	/** A privacy account: a data set, or an account above data sets. */
@@ -26,7 +27,10 @@ export interface Scope {
 	readonly to?: string | undefined;
 }
 
-/** What verifying the entries against their checkpoints gave: a log cannot vouch for itself. */
+/**
+ * The result of verifying the entries against their checkpoints. The caller supplies it, since a log cannot
+ * vouch for itself.
+ */
 export type LogIntegrity =
 	| { readonly verified: true }
 	| { readonly verified: false; readonly problem: string };

@@ -1,4 +1,6 @@
-/** What only a person can say: attestations, and that a law or a control does not apply. Filing them, and their standing. */
+/**
+ * Attestations and applicability declarations, which only a person can make: validation and current status.
+ */
 import { AlthingError } from "../../crypto/error.ts";
 import { LAWS } from "../audit/declarations/laws.ts";
 import type { FactsOf } from "../audit/entry.ts";
@@ -55,7 +57,7 @@ function monthsAfter(startMs: number, months: number): Date {
 	return date;
 }
 
-/** By the latest that was filed for these very words. */
+/** Returns the status of an attestation, from the latest filing of exactly this statement. */
 export function standingOf(log: Evidence, { id, statement, roles }: Attestation): AttestationResult {
 	const asked = { id, statement, role: roles.join(" or ") };
 	const entry = log

@@ -1,4 +1,7 @@
-/** The messages to one member on their way into the audit log. */
+/**
+ * Records the messages sent to one member in the audit log, and answers that member's reconciliation
+ * requests.
+ */
 import { hashOf, rememberedHash } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
@@ -21,7 +24,7 @@ import type { Packet } from "../../network/port.ts";
 interface Message {
 	readonly job: string;
 	readonly sizeBytes: number;
-	/** Undefined as long as nothing of it can have left. */
+	/** Returns undefined while no part of the message can have left the node. */
 	readonly hash: () => string | undefined;
 	isCounted: boolean;
 }
@@ -92,7 +95,7 @@ export class Outgoing {
 		return this.#entering;
 	}
 
-	/** Rejects where proofs are asked for that this log cannot have. */
+	/** Answers a reconciliation request. Rejects if it asks for proofs that this log cannot provide. */
 	async answer({ cursor, prove }: Question): Promise<Answer> {
 		this.#sender.acknowledged(cursor);
 		const underWay = [...this.#underWay].slice(0, MAX_UNDER_WAY).flatMap(({ hash }) => hash() ?? []);

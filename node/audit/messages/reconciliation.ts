@@ -1,4 +1,7 @@
-/** Stands between jobs and the network, and drives protocols/audit/reconciliation with each member. */
+/**
+ * Message reconciliation: wraps the network that jobs use, and runs protocols/audit/reconciliation with each
+ * member.
+ */
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -33,7 +36,7 @@ interface Member {
 	readonly outgoing: Outgoing;
 	readonly receiver: Receiver;
 	exchange?: Promise<void> | undefined;
-	/** That it has asked in this interval. */
+	/** The number of requests that the member has made in this interval. */
 	questions: number;
 }
 
@@ -45,7 +48,7 @@ const QUESTIONS_PER_INTERVAL = 4;
 const LAST_ANSWERS_MS = 500;
 
 export class Reconciliation {
-	/** The network for jobs: what they send and receive on it is compared. */
+	/** The network to give to jobs. All messages sent and received on it are reconciled. */
 	readonly network: Network;
 	readonly #options: ReconciliationOptions;
 	readonly #members = new Map<PeerId, Member>();
@@ -78,10 +81,10 @@ export class Reconciliation {
 		];
 	}
 
-	/** Ends an interval: asks the members with which something is open. */
+	/** Ends an interval, and queries each member that has unreconciled messages. */
 	async compare(): Promise<void> {
 		const work = [...this.#members].flatMap(([peer, member]) => {
-			// What a member does not ask about is entered all the same.
+			// Messages are logged even if the member never asks about them.
 			const entering = member.questions === 0 ? member.outgoing.enter() : undefined;
 			member.questions = 0;
 			return [entering, this.#exchange(peer, member)];
@@ -89,7 +92,7 @@ export class Reconciliation {
 		await Promise.all(work);
 	}
 
-	/** After the jobs have stopped, and before the network does. */
+	/** Runs a final exchange. Call it after the jobs have stopped and before the network does. */
 	async stop(): Promise<void> {
 		if (this.#stopped.signal.aborted) return;
 		const late = setTimeout(() => this.#stopped.abort(), LAST_ANSWERS_MS);
@@ -98,7 +101,7 @@ export class Reconciliation {
 			for (const { outgoing, receiver } of this.#members.values())
 				await Promise.all([outgoing.enter(), this.#enter(receiver.giveUp())]);
 		} catch (error) {
-			// What stops after this has to stop with a journal that has failed, too.
+			// Shutdown must continue even if the journal has failed.
 			this.#options.onFatal(error);
 		}
 		clearTimeout(late);
@@ -116,7 +119,7 @@ export class Reconciliation {
 			questions: 0,
 		};
 		this.#members.set(peer, member);
-		// The first exchange disputes nothing, so it comes at once.
+		// The first exchange cannot dispute anything, so run it immediately.
 		this.#exchange(peer, member)?.catch(onFatal);
 		return member;
 	}
@@ -157,7 +160,7 @@ export class Reconciliation {
 
 	async #enter(findings: readonly Finding[]): Promise<void> {
 		const { audit, isJob, log, publish } = this.#options;
-		// The beginning of an id finds a job too, but would stand in the log for another.
+		// An ID prefix also finds a job, but the log would treat it as a different job.
 		const isKnown = (job = "") => isJobId(job) && isJob(job);
 		const kept = findings.filter(({ type, job }) => type !== "messages.received" || isKnown(job));
 		await Promise.all(kept.map((finding) => audit.append<Finding["type"]>(finding)));

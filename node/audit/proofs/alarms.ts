@@ -1,4 +1,4 @@
-/** What people are told of logs that contradict themselves, and of a log that lacks witnesses. */
+/** Presents alarms about inconsistent logs, and the doctor's checks of witnessing. */
 
 import { logKeyOf, noteOf } from "../../../protocols/audit/witnessing/keys.ts";
 import type { Alarm } from "../../../protocols/audit/witnessing/messages.ts";
@@ -26,7 +26,9 @@ export function alarmView({ reason, known, shown, unixMs }: Alarm, organization:
 	};
 }
 
-/** For `althing doctor`. Alarms about former members stay on record, and need nobody's attention. */
+/**
+ * Returns the checks for `althing doctor`. Alarms about former members stay on record but are not reported.
+ */
 export function witnessingChecks({ logs, signedSize }: WitnessingView, lacksWitnesses: boolean): Check[] {
 	const name = "audit log";
 	const alarms = logs.flatMap(({ self, member, alarm }): Check[] =>

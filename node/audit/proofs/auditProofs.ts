@@ -1,4 +1,7 @@
-/** The audit log as evidence: checkpoints, policies, bundles and proofs for callers, and the log's daily verification. */
+/**
+ * Serves checkpoints, witness policies, bundles and inclusion proofs, and verifies the stored audit log
+ * daily.
+ */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { isPeerId, type PeerId } from "../../../crypto/primitives/identity.ts";
@@ -53,7 +56,10 @@ export class AuditProofs implements AuditProofService {
 		await this.checkpoints.stop();
 	}
 
-	/** Of this node's log as it is now, or the last of a member's that it cosigned. Throws `audit.log_not_found`, `audit.ambiguous`. */
+	/**
+	 * Returns the current checkpoint of this node's log, or the last one that it cosigned for a member.
+	 * @throws AlthingError `audit.log_not_found`, `audit.ambiguous`
+	 */
 	async checkpoint({ member }: MemberChoice): Promise<CheckpointView> {
 		const { self, cosigned } = this.checkpoints.state;
 		const peer = this.#keysOf(member).member;
@@ -63,7 +69,10 @@ export class AuditProofs implements AuditProofService {
 		return this.#view({ head, cosignatures: [] });
 	}
 
-	/** For a log, with all other members as its witnesses. Throws `audit.log_not_found`, `audit.ambiguous`, `audit.not_ready`. */
+	/**
+	 * Returns the witness policy for a log, with all other members as witnesses.
+	 * @throws AlthingError `audit.log_not_found`, `audit.ambiguous`, `audit.not_ready`
+	 */
 	async policy({ member }: MemberChoice): Promise<{ policy: string }> {
 		const { checkpoints } = this;
 		const { state, electorate, required } = checkpoints;
@@ -155,7 +164,7 @@ export class AuditProofs implements AuditProofService {
 		return { proof: formatEntryProof({ leaf, index, hashes, note: checkpoint.note }), checkpoint };
 	}
 
-	/** Verifies the stored log, and enters what was found. Callers at the same time share one pass. */
+	/** Verifies the stored log and logs the result. Concurrent callers share one pass. */
 	verify(): Promise<VerificationView> {
 		this.#verifying ??= this.#verify().finally(() => {
 			this.#verifying = undefined;
@@ -201,7 +210,7 @@ export class AuditProofs implements AuditProofService {
 		);
 	}
 
-	/** What was a quorum may be none among today's members. */
+	/** Returns the last witnessed checkpoint, unless membership changes have left it without a quorum. */
 	#witnessed(): CosignedHead | undefined {
 		const { state, electorate, required } = this.checkpoints;
 		const counting = state.witnessed?.cosignatures.filter(({ keys }) =>
@@ -215,13 +224,13 @@ export class AuditProofs implements AuditProofService {
 		return { size: head.size, note: noteOf(head, cosignatures), cosignatures: cosignatures.length, required };
 	}
 
-	/** An organization's name stands for its present node, before any former one. */
+	/** An organization's name resolves to its current node in preference to a former one. */
 	#keysOf(member = this.checkpoints.state.self): MemberKeys {
 		const { state, electorate } = this.checkpoints;
 		const isNamed = (peer: PeerId) => this.checkpoints.organizationOf(peer) === member;
 		const present = electorate.members.filter(isNamed);
 		const named = present.length > 0 ? present : [...state.keys.keys()].filter(isNamed);
-		// An organization that calls itself by another's peer id does not get to stand for it.
+		// An organization must not impersonate another by using its peer ID as a name.
 		const [peer = member, ...others] = isPeerId(member) ? [member] : named;
 		if (others.length > 0)
 			throw new AlthingError(

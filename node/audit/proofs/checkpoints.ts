@@ -69,7 +69,10 @@ export class Checkpoints {
 	readonly #changes = new EventEmitter().setMaxListeners(0);
 	#membership: Membership | undefined;
 	#latest: CosignedHead | undefined;
-	/** Indices of entries about checkpoints. They call for no checkpoint of their own, or a log would never rest. */
+	/**
+	 * Indices of entries about checkpoints. They must not trigger a new checkpoint, or an idle log would grow
+	 * forever.
+	 */
 	#aboutCheckpoints: number[] = [];
 	/** What was signed a whole interval ago. */
 	#overdueSize = 0;
@@ -126,8 +129,8 @@ export class Checkpoints {
 	}
 
 	/**
-	 * A checkpoint of all that has happened, with the cosignatures of the members that answer, which may be too few.
-	 * After an alarm about this node's log: the last one that it signed.
+	 * Returns a checkpoint of the whole log with the cosignatures of the members that answer, which may be
+	 * fewer than a quorum. After an alarm about this node's log, returns the last checkpoint that it signed.
 	 * @throws AlthingError `audit.not_ready`
 	 */
 	async current(leastSize = 0): Promise<CosignedHead> {
@@ -155,7 +158,8 @@ export class Checkpoints {
 		];
 		this.#membership = { network, federation, unsubscribe };
 		this.charterChanged();
-		// A node that has one shows that first: if it was rolled back, it learns so before it signs a second branch.
+		// A node submits its existing checkpoint first, so that it learns of a rollback before it signs a second
+		// branch.
 		if (this.state.signed === undefined) this.#sign();
 		for (const { peer, connected } of network.peers()) linked(peer, connected);
 	}
@@ -206,7 +210,7 @@ export class Checkpoints {
 	#receive(from: PeerId, body: Uint8Array): void {
 		try {
 			const message = decodeWitnessMessage(body);
-			// What finds no room is said again in the sender's next round.
+			// If the queue is full the message is dropped, and the sender repeats it in its next round.
 			this.#driver.deliver(body.length, (nowMs) => this.#machine.receive(from, message, nowMs));
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;

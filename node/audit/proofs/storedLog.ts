@@ -1,4 +1,7 @@
-/** Verifies a node's own log: hashes every stored entry again, and holds it against all that the node has signed. */
+/**
+ * Verifies a node's own audit log by rehashing every stored entry and comparing with each checkpoint that it
+ * signed.
+ */
 import { setImmediate } from "node:timers/promises";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -72,7 +75,7 @@ async function* signedHeads(
 	let size = 0;
 	for await (const { facts } of log.entries({ types: ["log.checkpoint"], to })) {
 		const checkpoint = parseCheckpoint(parseNote(facts.note).text);
-		// Others are of the node whose backup this one was made of, and whose key it does not have.
+		// Other checkpoints belong to the node that this one was restored from, whose key is not available.
 		if (checkpoint.origin === key.name) openCheckpoint(facts.note, { logs: [key], witnesses: new Map() });
 		size = checkpoint.size;
 		yield checkpoint;

@@ -1,6 +1,6 @@
 /**
- * The controls as a part of the daemon. Catalogs and checks are loaded some seconds after the start, or when first
- * asked for. From then on they are assessed when the log has grown, when something expires, and every hour.
+ * Runs continuous compliance monitoring in the daemon. Catalogs and checks load lazily. Controls are
+ * reassessed when the log grows, when something expires, and every hour.
  */
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -8,7 +8,7 @@ import type { ControlService } from "../../api/compliance/controls.ts";
 import type { ControlOffice } from "./office.ts";
 import type { ControlParts } from "./parts.ts";
 
-/** Between two passes, so that one takes in the entries of many rounds. */
+/** The pause between passes, so that one pass covers many rounds. */
 const PAUSE_MS = 10_000;
 const LONGEST_SLEEP_MS = 3_600_000;
 

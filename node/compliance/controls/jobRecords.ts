@@ -1,4 +1,4 @@
-/** The compliance records of jobs that have ended: for each law, where its controls stood for that job. */
+/** The compliance records of finished jobs: the state of each law's controls for that job. */
 
 import type { ControlState } from "../../../src/audit/declarations/laws.ts";
 import type { Assessment, LawResult } from "../../../src/compliance/assessment.ts";

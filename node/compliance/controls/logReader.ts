@@ -1,4 +1,6 @@
-/** Reads the node's own log for an assessment, and holds what it has read against the log's tree. */
+/**
+ * Reads the node's own audit log for an assessment, and verifies the entries against the log's Merkle root.
+ */
 import { setImmediate } from "node:timers/promises";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
@@ -23,7 +25,7 @@ export class LogReader {
 		this.#onEntry = onEntry;
 	}
 
-	/** Goes on to the log's present end; one call at a time. Rejects when the signal aborts. */
+	/** Reads to the current end of the log. Calls must not overlap. Rejects when the signal aborts. */
 	async catchUp(signal: AbortSignal): Promise<void> {
 		if (!this.integrity.verified) return;
 		const tree = this.#tree;

@@ -1,4 +1,7 @@
-/** Keeps the assessment of the whole log up to date: reads what is new, observes, and tells what has changed. */
+/**
+ * Keeps the assessment of the whole log current: reads new entries, observes the node, and publishes state
+ * changes.
+ */
 import { setImmediate } from "node:timers/promises";
 import { type ControlState, LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
 import type { Entry } from "../../../src/audit/entry.ts";
@@ -20,7 +23,7 @@ export class Monitor {
 	readonly #stopping: AbortSignal;
 	readonly #reader: LogReader;
 	readonly #observer: Observer;
-	/** As last told, also before a restart. */
+	/** The last published state of each control, including those from before a restart. */
 	readonly #told: Record<string, ControlState> = {};
 	/** Jobs that may lack their records, with the index of their end. */
 	readonly #ended = new Map<string, number>();
@@ -39,12 +42,15 @@ export class Monitor {
 		return this.#reader.integrity.verified ? nextDeadlineMs(this.evidence) : Infinity;
 	}
 
-	/** @param isAsked somebody waits for it: everything is looked at, however lately it was */
+	/**
+	 * Brings the assessment up to date.
+	 * @param isAsked whether a caller is waiting, in which case recent observations are repeated too
+	 */
 	refresh(isAsked: boolean): Promise<void> {
 		return this.#inTurn(async () => {
 			await this.#reader.catchUp(this.#stopping);
 			if (this.#reader.integrity.verified) await this.#observer.observe(isAsked);
-			// An assessment knows no time but the log's.
+			// An assessment reads time only from the log, so a passed deadline needs an entry.
 			if (this.nextDeadlineMs <= Date.now())
 				await this.#parts.store.audit.append({ type: "compliance.due", facts: {} });
 			await this.#reader.catchUp(this.#stopping);

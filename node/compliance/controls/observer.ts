@@ -1,4 +1,4 @@
-/** Looks at the running node, and enters what it sees: when that has changed, and once a day when it has not. */
+/** Observes the running node and logs the observations: when they change, and otherwise once a day. */
 import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../../../crypto/error.ts";
 import type { NewEntry } from "../../../src/audit/entry.ts";
@@ -11,12 +11,12 @@ import type { ControlParts } from "./parts.ts";
 import { observeStorage } from "./storage.ts";
 
 const MINUTE_MS = 60_000;
-/** Between two looks at files and other members, unless somebody asks. */
+/** The interval between checks of files and other members, unless a caller asks. */
 const THOROUGH_EVERY_MS = 10 * MINUTE_MS;
 const SOUGHT_TEXTS = 8;
 /** A replay holds the event loop: a longer journal waits for `althing budget audit`. */
 const MAX_REPLAYED_RECORDS = 20_000;
-/** Of the node's time, for replays that nobody asked for. */
+/** The share of the node's time that automatic ledger replays may use. */
 const REPLAY_SHARE = 0.01;
 
 export class Observer {
@@ -31,7 +31,10 @@ export class Observer {
 		this.#known = known;
 	}
 
-	/** What cannot be observed is not entered: its last observation grows stale, and then counts as none. */
+	/**
+	 * Logs new observations. A failed one is skipped, so its last entry eventually goes stale and counts as no
+	 * evidence.
+	 */
 	async observe(isAsked: boolean): Promise<void> {
 		const isThorough = isAsked || performance.now() >= this.#nextThoroughMs;
 		if (isThorough) this.#nextThoroughMs = performance.now() + THOROUGH_EVERY_MS;
@@ -131,7 +134,7 @@ export class Observer {
 
 	#isReplayDue(): boolean {
 		const [last, before] = this.#known.all("observed.ledger").slice(-2).reverse();
-		// A question that was under way looks like a difference: a new one gets a second look.
+		// A query in progress looks like a difference, so a new difference triggers a second replay.
 		if (last?.facts.differences && !before?.facts.differences) return true;
 		const replayed = last?.facts.logSize ?? 0;
 		return [...this.#known.activities.values()].some(({ worked }) => worked && worked.last.index >= replayed);

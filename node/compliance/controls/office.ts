@@ -1,4 +1,7 @@
-/** What people ask of the controls, and what they declare. A declaration is an entry of the audit log and nothing else. */
+/**
+ * The RPC service for compliance status, attestations and declarations. Declarations are stored only in the
+ * audit log.
+ */
 
 import type { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -91,7 +94,10 @@ export class ControlOffice implements ControlService {
 		return this.#declare({ type: "compliance.agreement", facts }, call);
 	}
 
-	/** @throws AlthingError `audit.not_found`: nobody reviews alarms that are yet to come */
+	/**
+	 * Records a review of past alarms.
+	 * @throws AlthingError `audit.not_found` if `through` is beyond the end of the log
+	 */
 	async review(facts: FactsOf<"compliance.reviewed">, call: Call): Promise<Declared> {
 		const { size } = this.#store.audit;
 		if (facts.through >= size) throw noSuchEntry(facts.through, size);

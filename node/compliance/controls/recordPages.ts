@@ -1,4 +1,4 @@
-/** The records that a node keeps (node/store/records.ts), a page at a time. */
+/** Paginated listing of a node's stored records (node/store/records.ts). */
 import type { z } from "zod";
 import type { recordPage, recordsRequest } from "../../api/compliance/controls.ts";
 import type { Store } from "../../store/index.ts";

@@ -1,4 +1,6 @@
-/** What the files of a data directory show to somebody without the passphrase. */
+/**
+ * Checks what a data directory exposes without the passphrase: key derivation cost, file modes and plaintext.
+ */
 import { createReadStream, type Stats } from "node:fs";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";

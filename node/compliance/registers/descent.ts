@@ -1,4 +1,4 @@
-/** Writes to the log which model each job has made, and which one it started from. */
+/** Records model lineage in the audit log: the model that each job produced, and the one it started from. */
 import type { NewEntry } from "../../../src/audit/entry.ts";
 import { DESCENT_TYPES, type History, historyOf } from "../../../src/compliance/registers/history.ts";
 import { factsOf } from "../../models/records.ts";
@@ -7,8 +7,9 @@ import type { Model, Store } from "../../store/index.ts";
 export type DescentStore = Pick<Store, "audit" | "jobs" | "models">;
 
 /**
- * After every round: each participant can export the model of any round, and go on from it. The round does not wait
- * for the disk: a journal that fails ends the node, and {@link completedDescent} makes up for an entry that was lost.
+ * Logs a job's model after a round, because participants can export and build on the model of any round. The
+ * round does not wait for the write: a journal failure stops the node, and {@link completedDescent} restores
+ * a lost entry.
  */
 export async function logModel({ audit, models }: DescentStore, job: string, dataset: string): Promise<void> {
 	const model = await models.get(job);
@@ -20,7 +21,10 @@ function entryOf(model: Model, dataset: string | undefined): NewEntry {
 	return { type: "model.recorded", job: model.jobId, dataset, facts };
 }
 
-/** Adds what the store knows and the log does not: starts, also of jobs refused here, and models older than the log. */
+/**
+ * Logs the lineage that only the store knows, and returns the history. This covers starting models, including
+ * those of refused jobs, and models that predate the log.
+ */
 export async function completedDescent(store: DescentStore): Promise<History> {
 	const { audit } = store;
 	const to = audit.size;

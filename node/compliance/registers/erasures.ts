@@ -1,4 +1,4 @@
-/** Withdraws a data set from all use, and proposes the jobs that contain it again, without it. */
+/** Erasure: withdraws a dataset from all use, and retrains the affected jobs without it. */
 
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -26,7 +26,9 @@ export interface CheckedRetraining {
 	readonly start: string | undefined;
 }
 
-/** A fingerprint of records tells their exact number: it stays in the sealed store, out of the log. */
+/**
+ * A fingerprint reveals the exact number of records, so it stays in the encrypted store and out of the log.
+ */
 const withdrawnSchema = z.strictObject({ content: z.string() });
 
 export class Erasures {
@@ -38,13 +40,14 @@ export class Erasures {
 		this.#withdrawn = options.store.collection("withdrawn-records", withdrawnSchema);
 	}
 
-	/** Whatever was ever registered under this name counts. */
+	/** Returns the jobs affected by any dataset that was ever registered under this name. */
 	async affected(dataset: string): Promise<AffectedJob[]> {
 		return affectedJobs(await completedDescent(this.#options.store), dataset);
 	}
 
 	/**
-	 * May be repeated, as after a crash. The source and the models stay where they are.
+	 * Withdraws a dataset and stops its jobs. Safe to repeat after a crash. The source data and models are not
+	 * deleted.
 	 * @param shared also withdraw datasets of the same account that hold other records
 	 * @throws AlthingError `compliance.shared_budget`, before anything is changed
 	 */
@@ -80,10 +83,11 @@ export class Erasures {
 	}
 
 	/**
-	 * Proposes a job again as it was. This organization takes part with what is registered under the data set's name by
-	 * now; where nothing is, it refuses, and the others train without it. It is charged like any job.
-	 * @throws AlthingError `compliance.not_affected`, `compliance.already_retrained`, `compliance.same_records`,
-	 *   `compliance.affected_start`, and what submitting throws
+	 * Proposes an affected job again, and charges it like any job. This organization contributes the dataset
+	 * that is currently registered under the same name. If there is none, it refuses and the others train
+	 * without it.
+	 * @throws AlthingError `compliance.not_affected`, `compliance.already_retrained`,
+	 *   `compliance.same_records`, `compliance.affected_start`, and the errors of submitting a job
 	 */
 	async retrain(
 		retraining: Retraining,

@@ -1,4 +1,4 @@
-/** The registers, as the admin RPC keeps them: statements on data sets, requests of individuals, erasure. */
+/** The RPC service for compliance registers: processing statements, data subject requests and erasure. */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Statement } from "../../../src/audit/declarations/statement.ts";
@@ -16,7 +16,10 @@ export interface RegistersOptions extends ErasuresOptions {
 	readonly policy?: { readonly retrainNeedsSecondPerson: boolean };
 }
 
-/** An `actor` is the name of the caller's token. Whatever names a data set throws `data.not_found` if there never was one. */
+/**
+ * An `actor` is the name of the caller's token. Methods throw `data.not_found` for a dataset that never
+ * existed.
+ */
 export class Registers implements RegisterService {
 	readonly #audit: AuditLog;
 	readonly #requests: Requests;
@@ -96,7 +99,10 @@ export class Registers implements RegisterService {
 		);
 	}
 
-	/** Each reads the log and then adds to it: two at once would both see what was before. */
+	/**
+	 * Serializes changes. Each reads the log and then appends to it, so concurrent changes would see stale
+	 * state.
+	 */
 	#inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
 		const result = this.#last.then(change);
 		this.#last = result.catch(() => undefined);

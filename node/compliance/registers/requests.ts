@@ -1,4 +1,4 @@
-/** Takes down requests of individuals and what becomes of them. The log is their only store. */
+/** Records data subject requests and their outcomes. They are stored only in the audit log. */
 
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -89,7 +89,7 @@ export class Requests {
 	/** @throws AlthingError `compliance.request_not_found`, `compliance.already_closed` */
 	async requireOpen(reference: string): Promise<RequestHistory> {
 		const request = (await this.#history()).requests.get(reference);
-		// Not quoted: somebody may have typed a person's name.
+		// The reference is not echoed, because the caller may have typed a person's name.
 		if (request === undefined)
 			throw new AlthingError(
 				"compliance.request_not_found",

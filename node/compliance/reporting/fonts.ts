@@ -1,4 +1,7 @@
-/** The fonts of PDF reports. They come with the package: a machine's own would give other bytes. */
+/**
+ * The fonts of PDF reports. They ship with the package, because system fonts would make reports
+ * irreproducible.
+ */
 import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import type { Fonts } from "../../../src/compliance/reporting/document/typesetter.ts";

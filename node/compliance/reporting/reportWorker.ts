@@ -1,4 +1,4 @@
-/** The worker thread that makes one report, whose order is its `workerData`. */
+/** The worker thread that generates one report. Its `workerData` is the report order. */
 import { workerData } from "node:worker_threads";
 import type { LogIntegrity } from "../../../src/compliance/assessment.ts";
 import { render } from "../../../src/compliance/reporting/render.ts";

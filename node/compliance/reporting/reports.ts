@@ -1,4 +1,4 @@
-/** Makes reports of the node's own log: one at a time, each on a thread that ends with it. */
+/** Generates compliance reports from the node's own log, one at a time, each on its own worker thread. */
 
 import type { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
@@ -27,9 +27,10 @@ export class Reports implements ReportService {
 	}
 
 	/**
-	 * The report's hash is in the log before anybody has it.
-	 * @param request its scope with whole ids
-	 * @throws AlthingError `compliance.entries_not_found`, `compliance.empty_period`, `compliance.report_too_large`
+	 * Generates a report, and logs its hash before returning it.
+	 * @param request its scope must use full IDs
+	 * @throws AlthingError `compliance.entries_not_found`, `compliance.empty_period`,
+	 *   `compliance.report_too_large`
 	 */
 	async make(
 		request: AssessmentRequest & z.infer<typeof fileChoice>,

@@ -1,4 +1,7 @@
-/** Checks a report against an exported bundle of the log, without a node: by making it again. */
+/**
+ * Verifies a compliance report offline, by regenerating it from an exported log bundle and comparing the
+ * bytes.
+ */
 import type { FileHandle } from "node:fs/promises";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";

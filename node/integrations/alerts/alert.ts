@@ -1,4 +1,4 @@
-/** An alert as it is stored. What routes are still owed is part of it, so that one write makes both durable. */
+/** The stored form of an alert. It includes its pending deliveries, so that one write makes both durable. */
 import { z } from "zod";
 import { RULE_NAMES, RULES } from "../../api/operations/alertRules.ts";
 import { type AlertView, SEVERITIES } from "../../api/operations/alerts.ts";
@@ -7,9 +7,9 @@ const time = z.iso.datetime();
 
 const causeSchema = z.object({
 	rule: z.enum(RULE_NAMES),
-	/** Tells it from other causes of its rule. */
+	/** Distinguishes this cause from others of the same rule. */
 	key: z.string(),
-	/** A name that people chose. It stays in the node. */
+	/** A user-chosen name. It never leaves the node. */
 	subject: z.string().optional(),
 	labels: z.partialRecord(z.enum(["job", "peer", "check", "attestation", "route"]), z.string()).optional(),
 	/** Of an event: its index in the audit log. */

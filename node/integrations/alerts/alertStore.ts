@@ -1,4 +1,4 @@
-/** All alerts, in memory and in the journal. Nobody sees a change before it is on the disk. */
+/** Stores alerts in memory and in the journal. A change becomes visible only after it is durable. */
 import { randomBytes } from "node:crypto";
 import { DAY_MS } from "../../../src/compliance/evidence/evidence.ts";
 import { type Route, takes } from "../../config/alerts.ts";
@@ -9,7 +9,7 @@ import { type Alert, alertSchema, type Cause, type Delivery } from "./alert.ts";
 const KEPT_MS = 30 * DAY_MS;
 const MAX_KEPT = 1000;
 
-/** Random: an id that followed from its cause would give away the subject's name. */
+/** Returns a random ID. One derived from the cause would leak the subject's name. */
 export function newAlertId(): string {
 	return randomBytes(6).toString("hex");
 }
@@ -28,7 +28,7 @@ export class AlertStore {
 		this.#onState = onState;
 	}
 
-	/** A route that is new is owed what fires already. */
+	/** Loads the stored alerts, and queues those that are firing for any new route. */
 	async load(): Promise<void> {
 		const stored = await this.#collection.list();
 		stored.sort((a, b) => Date.parse(a.firedAt) - Date.parse(b.firedAt));
@@ -86,7 +86,7 @@ export class AlertStore {
 		);
 	}
 
-	/** Forgets old resolved alerts, but none that a configured route is still owed. */
+	/** Deletes old resolved alerts, except those with pending deliveries to a configured route. */
 	async prune(): Promise<void> {
 		const isOwed = (delivery: Delivery) => delivery.owed.length > 0 && this.#isConfigured(delivery);
 		const settled = this.all()

@@ -125,7 +125,7 @@ export class Alerts implements AlertService {
 		return poll;
 	}
 
-	/** The id alone: roles that may not list alerts read the event stream too. */
+	/** Publishes only the ID, because roles that may not list alerts also read the event stream. */
 	#tell(alert: Alert): void {
 		const { id, rule, state } = viewOf(alert);
 		this.#parts.log.info({ alert: id, rule }, `an alert is ${state}`);

@@ -1,6 +1,6 @@
 /**
- * All that a route learns of an alert: its rule's fixed words, times, and ids of a fixed form. Names of jobs, data
- * sets, tokens and members are typed by people and may name a person, so they have no place here.
+ * The notification that a route receives: the rule's fixed text, times, and IDs of a fixed format. It omits
+ * the names of jobs, datasets, tokens and members, because people choose them and they may identify a person.
  */
 
 import { RULES } from "../../api/operations/alertRules.ts";

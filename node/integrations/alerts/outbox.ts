@@ -1,4 +1,7 @@
-/** Sends one route what it is owed, at least once. Each route has its own, so that none waits for another. */
+/**
+ * Delivers one route's notifications, at least once. Each route has its own outbox, so a slow route delays no
+ * other.
+ */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf, hasCode } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
@@ -27,7 +30,10 @@ export class Outbox {
 	readonly name: string;
 	readonly #parts: OutboxParts;
 	readonly #egress: EgressLog;
-	/** By alert, when it last failed. The others go first, so that a message which is never taken blocks none. */
+	/**
+	 * When each alert last failed. Other alerts go first, so a message that is always rejected does not block
+	 * them.
+	 */
 	readonly #failedMs = new Map<string, number>();
 	#failures = 0;
 	#lastError: string | undefined;
@@ -69,7 +75,10 @@ export class Outbox {
 		return this.#sending;
 	}
 
-	/** Takes up what was undeliverable, and ends the backoff. @returns how many notifications wait now */
+	/**
+	 * Requeues undeliverable notifications and resets the backoff.
+	 * @returns the number of waiting notifications
+	 */
 	async retry(): Promise<number> {
 		const { alerts } = this.#parts;
 		const since = new Date().toISOString();

@@ -1,4 +1,4 @@
-/** Loads the alerts after the node's start, or when they are first asked for, and keeps them going. */
+/** Loads alerting lazily, after startup or on first use, and runs its timer. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Alerts } from "./alerts.ts";
 

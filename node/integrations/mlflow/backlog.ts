@@ -1,4 +1,6 @@
-/** Which jobs have something to send, and when to try. Each backs off by itself, so none holds up another. */
+/**
+ * Schedules the jobs that have updates for MLflow. Each job backs off independently, so none blocks another.
+ */
 
 const FIRST_RETRY_MS = 1000;
 const LONGEST_RETRY_MS = 300_000;

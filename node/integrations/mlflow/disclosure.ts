@@ -1,4 +1,7 @@
-/** What MLflow may learn of a job. Everything is picked by name, so a new field of the RPC stays at the node. */
+/**
+ * Selects what is sent to MLflow about a job. Fields are allowlisted, so a new RPC field is not sent by
+ * default.
+ */
 
 import { z } from "zod";
 import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
@@ -46,8 +49,9 @@ export function isTraining({ tracked, decision, state }: JobSummary): boolean {
 }
 
 /**
- * Why nothing of a training may leave; undefined if it may. Epsilon does not cover what a starting model has learnt, so
- * each ancestor must be private too, back to random parameters or to a public model.
+ * Returns why a training job must not be sent, or undefined if it may be. Epsilon does not cover what a
+ * starting model learned, so every ancestor must be differentially private too, back to random parameters or
+ * a public model.
  */
 export async function whyWithheld(
 	job: JobDetail,
@@ -70,7 +74,7 @@ export async function whyWithheld(
 	}
 }
 
-/** Whether a model that everybody has is of use by itself. */
+/** Whether the job has a global model that is useful on its own. */
 export function hasGlobalModel({ spec }: Pick<JobDetail, "spec">): boolean {
 	const personalization = spec.personalization as Personalization;
 	return personalization?.method !== "clustered" && !keepsOwnLayers(personalization);

@@ -1,6 +1,6 @@
 /**
- * Brings one job's run in MLflow up to date. MLflow itself is asked how far it is: the run is found by its tags, and
- * a tag is set after each step. So any request may fail, or lose its answer, and the whole can be repeated.
+ * Synchronizes one job's MLflow run. Progress is read from MLflow: the run is found by its tags, and a tag is
+ * set after each step. The update is therefore safe to repeat after a failed request or a lost response.
  */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { codeOf } from "../../../crypto/error.ts";
@@ -71,7 +71,7 @@ export async function updateRun(
 	try {
 		return { run, ...(model && (await sendModel(job, model, run, parts))) };
 	} finally {
-		// A server that takes no files still learns of the end. Not of its reason, which may speak of records.
+		// Report the final status even if the server rejects files. Omit the reason, which may refer to records.
 		const status = RUN_STATUS[job.state];
 		const hasEnded = status !== "RUNNING" && status !== "SCHEDULED";
 		const endMs = Date.parse(job.history.at(-1)?.finishedAt ?? job.createdAt);

@@ -1,6 +1,6 @@
 /**
- * Keeps MLflow up to date with the node's jobs. An event only marks its job; what is sent is read from the admin RPC
- * afterwards. So no job waits for MLflow, and an outage of any length takes one mark for each job.
+ * MLflow tracking. An event only marks its job as changed, and the data is read from the admin RPC later.
+ * Jobs therefore never wait for MLflow, and an outage of any length costs one mark per job.
  */
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
@@ -54,7 +54,7 @@ export class MlflowTracking implements MlflowService {
 	constructor(config: MlflowConfig, parts: IntegrationParts) {
 		this.#config = config;
 		this.#parts = parts;
-		// The role that sees no exact counts and no figures of this organization's own.
+		// This role cannot see exact counts or this organization's local metrics.
 		this.#rpc = parts.rpcAs("data_scientist");
 		this.#transport = new Transport(config, parts);
 		this.#egress = new EgressLog(parts.store.audit);

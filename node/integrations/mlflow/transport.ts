@@ -1,4 +1,4 @@
-/** Requests to MLflow. Each is in the audit log, durably, before it leaves. */
+/** Sends requests to MLflow. Each is durably recorded in the audit log first. */
 import { subtle } from "node:crypto";
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
@@ -23,7 +23,7 @@ export interface MlflowRequest {
 const TIMEOUT_MS = 30_000;
 /** A file has the time that it takes at 1 Mbit/s, too. */
 const SLOWEST_BYTES_PER_MS = 125;
-/** The code alone is told: a message may quote the request, with its credentials. */
+/** Only the code is reported, because the message may quote the request and its credentials. */
 const refusal = z.object({ error_code: z.string().regex(/^[A-Z_]{1,64}$/) });
 
 export class Transport {

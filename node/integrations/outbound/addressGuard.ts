@@ -1,4 +1,7 @@
-/** Which addresses an integration may connect to. Threat: whoever controls a name points it into the node's network. */
+/**
+ * SSRF protection: decides which addresses an integration may connect to. An attacker who controls a DNS name
+ * could otherwise point it into the node's network.
+ */
 import { isIP } from "node:net";
 import ipaddr from "ipaddr.js";
 import { AlthingError } from "../../../crypto/error.ts";

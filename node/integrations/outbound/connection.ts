@@ -1,4 +1,7 @@
-/** The one way out for integrations: a name is resolved once, and only the addresses that were checked are dialled. */
+/**
+ * Opens all outbound connections of integrations. A name is resolved once and only the checked addresses are
+ * dialed, which prevents DNS rebinding.
+ */
 import type { LookupAddress } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { once } from "node:events";
@@ -75,7 +78,7 @@ export async function withConnection<Result>(
 		return await unlessFailed(exchange(socket, tls));
 	} catch (cause) {
 		if (cause instanceof AlthingError || signal.aborted) throw cause;
-		// The code alone: a message may quote the server, and the server what it was sent.
+		// Report only the code, because the message may quote the server, which may echo the request.
 		const { code = "no reason given" } = cause as NodeJS.ErrnoException;
 		throw new AlthingError(
 			"egress.unreachable",

@@ -1,4 +1,7 @@
-/** Enters what is about to leave. Identical repeats share an entry, so that an outage does not fill the audit log. */
+/**
+ * Logs outbound data before it is sent. Identical retries share an entry, so that an outage does not fill the
+ * audit log.
+ */
 import type { NewEntry } from "../../../src/audit/entry.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 

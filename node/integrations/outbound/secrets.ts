@@ -1,4 +1,7 @@
-/** Files that a destination names. They are read at each use, so that they can be replaced without a restart. */
+/**
+ * Reads a destination's secrets and certificates. Files are read on each use, so they can be rotated without
+ * a restart.
+ */
 import { readFile, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";

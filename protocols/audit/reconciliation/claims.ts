@@ -1,4 +1,4 @@
-/** Entries that a sender has shown, until it has proven that they are in the log that witnesses see. */
+/** Tracks the entries that a sender has presented until it proves their inclusion in its witnessed log. */
 import { verifyLeafHash } from "../../../crypto/primitives/merkle.ts";
 import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
 import { MAX_PROOFS, type Question } from "./messages.ts";

@@ -1,4 +1,7 @@
-/** What two members say to compare the messages that went from one to the other. */
+/**
+ * The wire messages of reconciliation, with which two members compare the job messages sent from one to the
+ * other.
+ */
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -72,7 +75,10 @@ export function messageHash(channel: string, body: Uint8Array, payloadHash: Uint
 	);
 }
 
-/** Salted: a log goes to outsiders, who could try out the few values that a short message may have. */
+/**
+ * Returns the digest of a batch. It is salted because outsiders read the log and could brute-force a short
+ * message.
+ */
 export function digestOf({ salt, delivered, uncertain }: Omit<Statement, "leaf">): string {
 	return toHex(hashFields("althing/messages/1", salt, delivered.join(""), uncertain.join("")));
 }

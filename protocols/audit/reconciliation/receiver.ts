@@ -1,4 +1,7 @@
-/** What this node has received from one member, held against that member's log. README.md says why no alarm is false. */
+/**
+ * The receiver's side of reconciliation: compares the messages received from one member with that member's
+ * log. README.md explains why an honest sender is never disputed.
+ */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -74,7 +77,8 @@ export class Receiver {
 		const { counterparts, missing, unclaimed } = this.#take(statements);
 		const unstated = this.#arrived.splice(0, this.#early).filter((hash) => !this.#expected.take(hash));
 		const unexcused = isUnbroken ? unstated.filter((hash) => !this.#excused.take(hash)).length : 0;
-		// Excused is not stated: a sender that feigns a restart must not hide a message by calling it under way.
+		// An excused message still counts as unstated, so a sender that fakes a restart cannot hide it as in
+		// flight.
 		if (!isUnbroken) for (const hash of [...underWay, ...this.#arrived]) this.#excused.add(hash);
 		this.#expected.trim(MAX_REMEMBERED);
 		this.#excused.trim(MAX_REMEMBERED);

@@ -1,4 +1,7 @@
-/** What this node has sent to one member: gathered by job, entered in the log, and stated until the member has it. */
+/**
+ * The sender's side of reconciliation: batches the messages to one member by job, and repeats each batch's
+ * statement until it is acknowledged.
+ */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import {
 	type Answer,
@@ -10,7 +13,7 @@ import {
 	type Statement,
 } from "./messages.ts";
 
-/** The messages of one job that one entry tells of. */
+/** The messages of one job that one log entry covers. */
 export interface Batch extends Omit<Statement, "leaf"> {
 	readonly job: string;
 	sizeBytes: number;

@@ -1,4 +1,4 @@
-/** How often each hash occurs: protocols repeat messages byte for byte. */
+/** A multiset of message hashes. Protocols resend identical messages, so duplicates must be counted. */
 export class Tally {
 	readonly #counts = new Map<string, number>();
 	#size = 0;

@@ -1,4 +1,7 @@
-/** A member's two keys for audit logs: one signs checkpoints of its own log, the other cosigns those of the others. */
+/**
+ * A member's two audit keys. The log key signs its own checkpoints, and the witness key cosigns those of
+ * other members.
+ */
 
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import {
@@ -25,7 +28,10 @@ export interface AuditKeys {
 	readonly published: MemberKeys;
 }
 
-/** Both keys follow from the identity's seed by HKDF, so they last as long as it does and need no storage. */
+/**
+ * Derives both keys from the identity seed with HKDF, so they need no storage and last as long as the
+ * identity.
+ */
 export function deriveAuditKeys(identitySeed: Uint8Array): AuditKeys {
 	const derive = (role: VerifierKey["role"]) => {
 		const seed = deriveKey(identitySeed, new Uint8Array(), `althing/audit/${role}-key/1`);
@@ -36,7 +42,7 @@ export function deriveAuditKeys(identitySeed: Uint8Array): AuditKeys {
 	return bindKeys(signingKeyFromSeed(identitySeed), derive("log"), derive("witness"));
 }
 
-/** All three sign: the identity owns the keys, and nobody can pass off another's key as its own. */
+/** Binds the keys to the identity. All three sign, so a member cannot claim another member's key. */
 export function bindKeys(identity: SigningKey, log: SigningKey, witness: SigningKey): AuditKeys {
 	const named = { member: identity.peer, log: log.peer, witness: witness.peer };
 	const signatures = Uint8Array.from(

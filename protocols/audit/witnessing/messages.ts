@@ -1,4 +1,4 @@
-/** What logs and their witnesses say to one another, and what they write down. */
+/** The wire messages and stored records of the witnessing protocol. */
 import { z } from "zod";
 import { alarmReason } from "../../../src/audit/entryTypes/checkpoints.ts";
 import { COSIGNATURE_BYTES } from "../../../src/audit/notes/signedNote.ts";

@@ -1,4 +1,7 @@
-/** What a member remembers across restarts, of its own log and of those it witnesses. It changes by records alone. */
+/**
+ * A member's durable state for its own log and the logs that it witnesses. It changes only by applying
+ * records.
+ */
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
@@ -62,7 +65,10 @@ export class WitnessingState {
 		step.persist(encodeCanonical(record));
 	}
 
-	/** Holds a member to the first keys that it shows. @returns false for others */
+	/**
+	 * Pins the first keys that a member presents.
+	 * @returns false if the keys conflict with pinned ones
+	 */
 	pin(step: Step, keys: MemberKeys): boolean {
 		const pinned = this.keys.get(keys.member);
 		if (pinned !== undefined) return areSameKeys(pinned, keys);

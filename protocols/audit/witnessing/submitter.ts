@@ -1,4 +1,7 @@
-/** A member as keeper of its own log: it signs heads, proves to each witness that they follow, and gathers cosignatures. */
+/**
+ * The log owner's role: signs tree heads, proves their consistency to each witness, and collects
+ * cosignatures.
+ */
 import { isSignedBy } from "../../../src/audit/notes/signedNote.ts";
 import { verifyConsistency } from "../../../src/audit/tree/consistency.ts";
 import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
@@ -65,7 +68,10 @@ export class Submitter {
 		if (head !== this.#state.signed || known !== this.#knownTo.get(witness)) this.submit(step, witness);
 	}
 
-	/** Only this node's own signature makes it doubt its log: no witness can talk it into stopping. */
+	/**
+	 * Handles a challenge. Only heads with this node's own signature count, so a witness cannot trick it into
+	 * halting.
+	 */
 	challenged(step: Step, witness: PeerId, heads: readonly SignedHead[]): void {
 		if (!heads.every((head) => head.keys.member === this.#state.self && isAuthentic(head))) {
 			blame(step, witness, "A checkpoint said to be this node's");

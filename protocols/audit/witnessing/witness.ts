@@ -1,4 +1,4 @@
-/** A member as witness of the others' logs: it cosigns a head only if every head it knows of that log leads to it. */
+/** The witness's role: cosigns a tree head only if it is consistent with every known head of that log. */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { cosign } from "../../../src/audit/notes/signedNote.ts";
 import { verifyConsistency } from "../../../src/audit/tree/consistency.ts";

@@ -1,4 +1,4 @@
-/** That one entry is in a log: c2sp.org/tlog-proof, with the entry's leaf as the extra data. */
+/** The inclusion proof of one entry, in the c2sp.org/tlog-proof format with the leaf as extra data. */
 import { malformed, parseBase64, parseDecimal, parseHash, parseUtf8, toBase64 } from "../notes/syntax.ts";
 
 export const PROOF_FIRST_LINE = "c2sp.org/tlog-proof@v1\n";

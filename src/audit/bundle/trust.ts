@@ -1,4 +1,7 @@
-/** What an auditor brings to a verification, and checkpoints judged by it. Nothing in a bundle is trusted. */
+/**
+ * The auditor's trust anchors, and the validation of checkpoints against them. Nothing in a bundle is
+ * trusted.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Checkpoint, parseCheckpoint } from "../notes/checkpoint.ts";
 import { isQuorum, type Policy } from "../notes/policy.ts";

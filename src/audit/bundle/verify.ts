@@ -1,6 +1,6 @@
 /**
- * Verifies a bundle, or the proof of one entry, with no node: in one pass and constant memory.
- * sdk/python/src/althing_node/audit.py does the same, and names the same flaw for every file.
+ * Verifies a bundle or an inclusion proof offline, in one pass and constant memory. The Python verifier,
+ * sdk/python/src/althing_node/audit.py, reports the same error for every file.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -32,8 +32,9 @@ export interface Verified extends EntryRange {
 }
 
 /**
- * @param file its bytes, in pieces of any size
- * @throws AlthingError `audit.*` with the first flaw; docs/audit-proofs.md lists them
+ * Verifies an exported bundle or inclusion proof.
+ * @param file its bytes, in chunks of any size
+ * @throws AlthingError `audit.*` for the first flaw; see docs/reference/error-codes.md
  */
 export async function verifyExport(
 	file: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,

@@ -1,4 +1,7 @@
-/** What people declare for controls to be assessed by. It stays in the audit log: name offices, never individuals. */
+/**
+ * The schemas of an organization's profile, agreements and documents. They are logged permanently, so they
+ * should name offices, never individuals.
+ */
 import { z } from "zod";
 
 const text = z.string().trim().min(1).max(200);

@@ -1,4 +1,7 @@
-/** What an officer states about a data set: all that a register needs and a node cannot see. Any key may be left for later. */
+/**
+ * A dataset's processing statement: the facts that the registers need and a node cannot observe. Every key is
+ * optional.
+ */
 import { z } from "zod";
 import { HIPAA_PERMISSIONS, LEGAL_BASES, SPECIAL_CONDITIONS } from "./legalGrounds.ts";
 

@@ -1,4 +1,4 @@
-/** Entries about privacy budgets: one for each record of the ledger. Their `dataset` is the data set's account. */
+/** Entries about privacy budgets, one per ledger record. Their `dataset` field is the dataset's account. */
 import { z } from "zod";
 import { privacyEventSchema } from "../../privacy/accounting/events.ts";
 import { partitionSchema } from "../../privacy/budget/records.ts";

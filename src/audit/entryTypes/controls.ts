@@ -1,4 +1,6 @@
-/** Entries that controls are assessed by: what people declare, and what the node observes of itself. */
+/**
+ * Entries used to assess compliance controls: people's declarations and the node's observations of itself.
+ */
 import { z } from "zod";
 import { CONTROL_STATES } from "../declarations/laws.ts";
 import { agreementSchema, documentSchema, profileSchema, reason } from "../declarations/organization.ts";

@@ -1,4 +1,4 @@
-/** Entries about data sets, which they name in `dataset`. */
+/** Entries about datasets, which are named in the `dataset` field. */
 import { z } from "zod";
 import { count, label } from "./facts.ts";
 

@@ -1,9 +1,12 @@
-/** Kinds of facts that entries of several areas have. */
+/** Field schemas shared by several entry types. */
 import { z } from "zod";
 
 const MAX_LABEL_CHARACTERS = 256;
 
-/** A name, an id or a code. Cut rather than refused: a long name must not keep what happened out of the log. */
+/**
+ * A name, ID or code. It is truncated rather than rejected, so that a long name cannot keep an event out of
+ * the log.
+ */
 export const label = z.string().overwrite((text) => text.slice(0, MAX_LABEL_CHARACTERS));
 export const count = z.int().min(0);
 /** SHA-256, hex. */

@@ -1,8 +1,8 @@
 /**
- * The vocabulary of the audit log: the facts of each type of entry, one file an area.
+ * The schemas of all audit log entry types.
  *
- * Logs go to outsiders and are kept for good. So no fact is a record, a key of one, an exact number of records or a
- * figure without noise; and a type that was released only ever gains optional facts.
+ * Logs are shared with outsiders and kept permanently. An entry must never contain a record, a record's key,
+ * an exact record count or a statistic without noise. A released type may only gain optional fields.
  */
 import { accessEntries } from "./access.ts";
 import { budgetEntries } from "./budgets.ts";

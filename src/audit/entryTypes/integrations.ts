@@ -1,4 +1,4 @@
-/** Entries about what goes to the organization's other systems. */
+/** Entries about data sent to the organization's other systems. */
 import { z } from "zod";
 import { count, digest, label } from "./facts.ts";
 

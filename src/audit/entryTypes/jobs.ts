@@ -1,4 +1,6 @@
-/** Entries about jobs, which they name in `job` and `dataset`, and about what comes of them. */
+/**
+ * Entries about jobs and their results. The job and its dataset are named in the `job` and `dataset` fields.
+ */
 
 import { z } from "zod";
 import { SAFEGUARDS } from "../safeguards.ts";
@@ -19,7 +21,7 @@ export const jobEntries = {
 			/** Absent for a job of this organization alone. */
 			federationId: label.optional(),
 			rounds: count,
-			/** What it promises each record; absent for a job without differential privacy. */
+			/** The job's privacy guarantee per record. Absent without differential privacy. */
 			privacy: z.object({ mechanism: label, epsilon: z.number(), delta: z.number() }).optional(),
 			/** The kind of run that carries it out (node/jobs/runs). */
 			protocol: label,

@@ -1,4 +1,7 @@
-/** Entries that registers are kept by: what officers state, requests of individuals, descent of models, erasure, reports. */
+/**
+ * Entries behind the compliance registers: processing statements, data subject requests, model lineage,
+ * erasure and reports.
+ */
 import { z } from "zod";
 import { LAWS, REQUEST_OUTCOMES, RIGHTS } from "../declarations/laws.ts";
 import { statementSchema } from "../declarations/statement.ts";

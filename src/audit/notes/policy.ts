@@ -1,4 +1,7 @@
-/** Whose signatures an auditor demands on a checkpoint: c2sp.org/tlog-policy. */
+/**
+ * Witness policies (c2sp.org/tlog-policy), which define the signatures that an auditor requires on a
+ * checkpoint.
+ */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { formatVerifierKey, parseVerifierKey, type VerifierKey } from "./signedNote.ts";

@@ -1,4 +1,4 @@
-/** Numbers and bytes in the text formats of transparency logs. Each has one spelling; any other is `audit.malformed`. */
+/** Parses numbers and bytes in transparency log formats. Non-canonical encodings throw `audit.malformed`. */
 import { isUtf8 } from "node:buffer";
 import { AlthingError } from "../../../crypto/error.ts";
 import { HASH_BYTES } from "../tree/frontier.ts";

@@ -1,9 +1,12 @@
-/** That a tree only grew: the check of RFC 9162 section 2.1.4.2. */
+/** Verifies Merkle consistency proofs (RFC 9162, section 2.1.4.2), which show that a tree is append-only. */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { nodeHash } from "../../../crypto/primitives/merkle.ts";
 import { HASH_BYTES, subtreeHeights, type TreeHead } from "./frontier.ts";
 
-/** True when the leaves of `earlier` are the first of `later`. False for an empty `earlier`, which shows nothing. */
+/**
+ * Whether the leaves of `earlier` are a prefix of those of `later`. False if `earlier` is empty, which proves
+ * nothing.
+ */
 export function verifyConsistency(earlier: TreeHead, later: TreeHead, proof: readonly Uint8Array[]): boolean {
 	if (!Number.isSafeInteger(earlier.size) || !Number.isSafeInteger(later.size)) return false;
 	if (earlier.size < 1 || earlier.size > later.size) return false;

@@ -1,4 +1,7 @@
-/** Proofs in an RFC 6962 tree, for any size that it has had, from about 2 log2(size) of its stored hashes. */
+/**
+ * Generates inclusion and consistency proofs for any past size of an RFC 6962 tree, from about 2 log2(size)
+ * stored hashes.
+ */
 import { rootOfSubtrees, subtreeHeights } from "./frontier.ts";
 
 export interface StoredTree {

@@ -1,4 +1,7 @@
-/** The controls of each law, as data: summaries in our own words, neither the legal text nor legal advice. */
+/**
+ * The control catalog of each law. The controls are summaries, not the legal text or legal advice.
+ * Attestations are matched by their exact statement, so rewording one invalidates those on file.
+ */
 import { z } from "zod";
 import { LAWS, type Law } from "../../audit/declarations/laws.ts";
 import { CHECKS, type CheckId } from "../checks/allChecks.ts";

@@ -1,4 +1,4 @@
-/** Checks of who may call the admin RPC, and who tried. */
+/** Access control checks: tokens, dashboard sessions and failed authentication. */
 import type { FactsOf } from "../../audit/entry.ts";
 import { DAY_MS, type Evidence } from "../evidence/evidence.ts";
 import { type Case, type Check, isStale, judged, latestState, unknown } from "./check.ts";
@@ -12,7 +12,10 @@ const MAX_FAILURES_PER_HOUR = 100;
 
 type Token = FactsOf<"observed.tokens">["live"][number];
 
-/** The data directory's own token, which alone never expires, is left out: who can read it owns the node anyway. */
+/**
+ * Excludes the data directory's own token, the only one that never expires. Anyone who can read it controls
+ * the node.
+ */
 function isIssued(token: Token): token is Token & { expiresAt: string } {
 	return token.expiresAt !== null;
 }

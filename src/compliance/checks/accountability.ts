@@ -1,4 +1,4 @@
-/** Checks of the log itself, and of how the node is looked after. */
+/** Accountability checks: log integrity, alarm reviews, backups and reports. */
 import type { Entry } from "../../audit/entry.ts";
 import type { Evidence } from "../evidence/evidence.ts";
 import { type Case, type Check, judged, unknown } from "./check.ts";

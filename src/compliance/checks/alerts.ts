@@ -1,4 +1,4 @@
-/** The check that alerts reach somebody. */
+/** The check that alert routes are tested. */
 import { z } from "zod";
 import { type Check, judged, unknown } from "./check.ts";
 

@@ -1,4 +1,8 @@
-/** A check applies one rule to every case in scope. It passes if there are cases and the rule is shown to hold for all. */
+/**
+ * The framework for compliance checks. A check applies one rule to every case in scope, and passes only if
+ * there are cases and the rule holds for all of them. Its texts appear in reports: see
+ * ../reporting/firstWording.ts before changing any.
+ */
 
 import type { Law } from "../../audit/declarations/laws.ts";
 import type { Entry } from "../../audit/entry.ts";
@@ -55,8 +59,8 @@ export function anyOf(what: string, found: readonly string[]): Problem {
 }
 
 /**
- * A state of the node by its latest entry, so that what was mended passes again. An earlier problem in the period is
- * still named and cited.
+ * Judges the node by the latest entry of a type, so a fixed problem passes again. An earlier problem in the
+ * period is still cited.
  */
 export function latestState<Type extends KeptType>(
 	log: Evidence,

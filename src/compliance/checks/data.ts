@@ -1,4 +1,4 @@
-/** Checks of data sets: what was stated of them, what was read, and for how long they were held. */
+/** Dataset checks: processing statements, columns read, identifiers, retention and erasure. */
 
 import type { Statement } from "../../audit/declarations/statement.ts";
 import type { Entry } from "../../audit/entry.ts";
@@ -29,7 +29,7 @@ function eachUse(judge: (name: string, use: Entry<"data.used">, log: Evidence) =
 		activities.flatMap(({ name, uses }) => uses.map((use) => judge(name, use, log)));
 }
 
-/** What nobody has stated is not known to be wrong. */
+/** A missing statement counts as no evidence, not as a failure. */
 function stated(keysOf: (statement: Statement) => readonly (keyof Statement)[]): Check["cases"] {
 	return eachDataset((name, added, log) => {
 		const entry = log.latest("processing.stated", name);

@@ -1,4 +1,7 @@
-/** What English names of columns give away. Cells are not read: a figure of them would be a release nobody paid for. */
+/**
+ * Recognizes identifiers from English column names. Cell values are not read, because any statistic of them
+ * would be an uncharged release.
+ */
 import type { FeatureColumn } from "../../data/features/featureColumns.ts";
 
 /** After 45 CFR 164.514(e)(2). */

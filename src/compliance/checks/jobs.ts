@@ -1,4 +1,4 @@
-/** Checks of jobs, of what they released, and of what paid for it. */
+/** Job checks: approval, privacy guarantees, releases and their budget charges. */
 
 import type { Entry } from "../../audit/entry.ts";
 import { exactStated } from "../../audit/statedDisclosure.ts";

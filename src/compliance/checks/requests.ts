@@ -1,4 +1,7 @@
-/** Checks of individuals' requests. The node knows those that somebody entered, and holds them for the whole organization. */
+/**
+ * Checks of data subject request deadlines. They cover the requests recorded at this node, for the whole
+ * organization.
+ */
 
 import type { Right } from "../../audit/declarations/laws.ts";
 import { afterDayMs } from "../evidence/deadlines.ts";

@@ -1,4 +1,7 @@
-/** A job, a question or a tuning as the log tells it. Its rounds are judged as they come, and take no memory. */
+/**
+ * Reconstructs a job, query or tuning run from the log. Rounds are evaluated as they are read and are not
+ * kept in memory.
+ */
 import type { Entry, FactsOf } from "../../audit/entry.ts";
 import type { EntryRange } from "../assessment.ts";
 

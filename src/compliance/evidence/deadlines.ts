@@ -1,4 +1,4 @@
-/** When an assessment changes though nothing happens. */
+/** Finds the deadlines at which an assessment changes without any new event. */
 import { DAY_MS, type Evidence } from "./evidence.ts";
 
 /** The first moment after a last day, in UTC. */

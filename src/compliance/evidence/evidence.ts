@@ -1,6 +1,6 @@
 /**
- * What checks need of a log, gathered in one pass that can go on as the log grows. Rare entries are kept; those of
- * rounds and calls are condensed, so that memory grows with jobs and days.
+ * Collects the evidence for checks in one incremental pass over the log. Rare entries are kept. Those of
+ * rounds and calls are summarized, so memory grows only with jobs and days.
  */
 import type { Entry, EntryType } from "../../audit/entry.ts";
 import type { Scope } from "../assessment.ts";
@@ -85,7 +85,10 @@ export class Evidence {
 		return this.#last === undefined ? 0 : Math.min(Date.parse(this.#last.time), this.#toMs);
 	}
 
-	/** What the log says against itself, also after the period: it casts doubt on all entries. */
+	/**
+	 * Describes an integrity failure that the log itself records, even after the period. It casts doubt on all
+	 * entries.
+	 */
 	get flaw(): string | undefined {
 		return this.#contradiction ?? this.#failedVerification;
 	}

@@ -1,4 +1,7 @@
-/** From the names that people use to the ids that the log has. A mistyped name must not look like a lack of evidence. */
+/**
+ * Resolves user-supplied names to IDs in the log. A mistyped name is an error, so that it cannot look like
+ * missing evidence.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Scope } from "../assessment.ts";
 import type { Evidence } from "./evidence.ts";

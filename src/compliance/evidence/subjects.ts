@@ -1,4 +1,7 @@
-/** What a scope takes in. The node itself, its configuration and its attestations are in every scope. */
+/**
+ * Resolves a scope to its jobs and datasets. The node, its configuration and its attestations are in every
+ * scope.
+ */
 import type { Scope } from "../assessment.ts";
 import type { Activity } from "./activity.ts";
 import type { Evidence } from "./evidence.ts";

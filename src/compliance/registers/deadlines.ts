@@ -1,4 +1,7 @@
-/** By when an individual's request has to be answered. Days are ISO dates. Holidays move no deadline, so none is too late. */
+/**
+ * Statutory deadlines for data subject requests, as ISO dates. Holidays are ignored, so a deadline is never
+ * too late.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Law, Right } from "../../audit/declarations/laws.ts";
 

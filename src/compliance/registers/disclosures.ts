@@ -1,6 +1,7 @@
 /**
- * Accounting of disclosures (45 CFR 164.528), by job: a node knows no individuals. Whatever left for another
- * organization is listed, however it was protected. Whether it was protected health information is for an officer to say.
+ * The HIPAA accounting of disclosures (45 CFR 164.528), by job, since a node does not track individuals. It
+ * lists everything sent to another organization, however it was protected. A privacy officer decides whether
+ * it was protected health information.
  */
 
 import { HIPAA_PERMISSIONS } from "../../audit/declarations/legalGrounds.ts";

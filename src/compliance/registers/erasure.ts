@@ -1,4 +1,7 @@
-/** Which models and results contain a data set, directly or through the models that jobs started from, and what replaces them. */
+/**
+ * Finds the models and results that depend on a dataset, directly or through a starting model, and their
+ * replacements.
+ */
 import { z } from "zod";
 import type { EntryRange } from "../assessment.ts";
 import { cited, type History, type JobHistory } from "./history.ts";

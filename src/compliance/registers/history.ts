@@ -1,4 +1,7 @@
-/** What the audit log says of data sets, jobs and requests, gathered in one pass. Every register is a function of it. */
+/**
+ * Collects the history of datasets, jobs and requests in one pass over the audit log. All registers are
+ * derived from it.
+ */
 import type { Entry, EntryType } from "../../audit/entry.ts";
 import type { EntryRange, Scope } from "../assessment.ts";
 

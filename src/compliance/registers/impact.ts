@@ -1,6 +1,6 @@
 /**
- * A draft of a data protection impact assessment (GDPR Article 35(7)) for each data set. The log gives facts;
- * necessity, severity and what risk is acceptable are judgements, and stay open.
+ * Drafts a data protection impact assessment (DPIA, GDPR Article 35(7)) for each dataset. The log supplies
+ * the facts. Necessity, severity and acceptable risk are left to a person's judgment.
  */
 import { exactStated } from "../../audit/statedDisclosure.ts";
 import type { EntryRange } from "../assessment.ts";

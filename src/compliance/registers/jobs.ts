@@ -1,4 +1,4 @@
-/** Jobs as registers list them. In all registers `null` is a gap, or something that has not happened. */
+/** The job records of the registers. In all registers, `null` means unknown or not yet happened. */
 import type { Safeguard } from "../../audit/safeguards.ts";
 import type { StatedDisclosure } from "../../audit/statedDisclosure.ts";
 import type { EntryRange } from "../assessment.ts";

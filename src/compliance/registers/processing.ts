@@ -1,4 +1,7 @@
-/** Records of processing activities (GDPR Article 30(1)): one for each data set, of what was stated and what was done. */
+/**
+ * Records of processing activities (GDPR Article 30(1)), one per dataset, combining its statement with its
+ * logged use.
+ */
 
 import type { Law } from "../../audit/declarations/laws.ts";
 import type { Statement } from "../../audit/declarations/statement.ts";
@@ -58,7 +61,10 @@ function gapsOf(statement: Statement, laws: readonly Law[]): (keyof Statement)[]
 	});
 }
 
-/** What had been stated when a job first read its records: later words do not change why it ran. */
+/**
+ * Returns the statement in force when a job first read its records. Later statements do not change why it
+ * ran.
+ */
 export function statementAtUse(history: History, { job, dataset }: JobRecord): Statement {
 	const usedAt = history.jobs.get(job)?.firstUse?.index ?? 0;
 	return history.datasets.get(dataset ?? "")?.statements.findLast(({ index }) => index < usedAt)?.facts ?? {};

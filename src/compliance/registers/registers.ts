@@ -1,4 +1,4 @@
-/** All registers that some laws ask for. Plain JSON. */
+/** Builds all registers for a set of laws, as plain JSON. */
 import type { Law } from "../../audit/declarations/laws.ts";
 import { type Disclosure, disclosures, type ModelExport, modelExports } from "./disclosures.ts";
 import { type ErasureRecord, erasureRecords } from "./erasure.ts";

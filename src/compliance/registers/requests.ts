@@ -1,4 +1,7 @@
-/** Requests of individuals, with their deadlines. Who made one is known to the organization's own case file alone. */
+/**
+ * The register of data subject requests and their deadlines. Only the organization's own case file identifies
+ * the requester.
+ */
 import { z } from "zod";
 import { LAWS, REQUEST_OUTCOMES, RIGHTS } from "../../audit/declarations/laws.ts";
 import type { EntryRange } from "../assessment.ts";

@@ -1,4 +1,4 @@
-/** Values of registers as people read them. Nothing here goes by the machine's locale or time zone. */
+/** Formats register values for display, independently of the machine's locale and time zone. */
 
 import { HIPAA_PERMISSIONS, LEGAL_BASES, SPECIAL_CONDITIONS } from "../../audit/declarations/legalGrounds.ts";
 import type { Statement } from "../../audit/declarations/statement.ts";

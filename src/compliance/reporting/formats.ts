@@ -1,4 +1,4 @@
-/** The formats of a report, apart from what makes them, so that the command line starts without that. */
+/** The report formats. They are separate from the renderers so that the CLI starts without loading those. */
 
 export const REPORT_FORMATS = ["html", "pdf", "json", "oscal", "dpv", "csv"] as const;
 export type ReportFormat = (typeof REPORT_FORMATS)[number];

@@ -1,4 +1,7 @@
-/** All that a report's bytes depend on. Each file carries its recipe, so whoever has the log can make it again and compare. */
+/**
+ * A report's recipe: everything that its bytes depend on. Each file embeds it, so anyone with the log can
+ * regenerate the report.
+ */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { LAWS } from "../../audit/declarations/laws.ts";

@@ -1,4 +1,4 @@
-/** A report as the bytes of a file. */
+/** Renders a report in the format that its recipe names. */
 import { csvOf } from "./csv.ts";
 import { htmlOf } from "./document/html.ts";
 import type { Fonts } from "./document/typesetter.ts";

@@ -1,4 +1,4 @@
-/** A report's content, which is also its JSON. Every other format shows this and nothing else. */
+/** A report's content, which is also its JSON format. All other formats are derived from it. */
 
 import type { Law } from "../../audit/declarations/laws.ts";
 import type { Assessment } from "../assessment.ts";

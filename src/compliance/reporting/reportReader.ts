@@ -1,4 +1,4 @@
-/** From a log's leaves to a report, in one pass: the same at the node and at an auditor's desk. */
+/** Builds a report from a log's leaves in one pass. The node and the offline verifier share this code. */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { leafHash } from "../../../crypto/primitives/merkle.ts";

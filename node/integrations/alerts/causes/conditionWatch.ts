@@ -1,4 +1,4 @@
-/** Alerts about what is the case: they fire while a source finds their condition, and resolve when it does not. */
+/** Condition alerts, which fire while a source reports their condition and resolve when it stops. */
 import { type Cause, fingerprintOf } from "../alert.ts";
 import type { AlertStore } from "../alertStore.ts";
 

@@ -1,4 +1,4 @@
-/** The conditions that rules fire on, as the admin RPC shows them. */
+/** The conditions that trigger alert rules, read through the admin RPC. */
 import { hasCode } from "../../../../crypto/error.ts";
 import type { CheckId } from "../../../../src/compliance/checks/allChecks.ts";
 import { afterDayMs } from "../../../../src/compliance/evidence/deadlines.ts";
@@ -12,16 +12,16 @@ type Rpc = Pick<LocalRpc, "call">;
 
 const MINUTE_MS = 60_000;
 const AWAY_MS = 5 * MINUTE_MS;
-/** A request that the policy answers is in the inbox for a moment, and nobody should get mail about it. */
+/** A request that the policy answers stays in the inbox briefly, and should not trigger an alert. */
 const POLICY_ANSWER_MS = 6000;
-/** No job of use fits in the last hundredth. */
+/** The last 1% of a budget is too little for a useful job. */
 const SPENT_SHARES = [
 	[0.99, "budget.spent"],
 	[0.95, "budget.nearly_spent"],
 	[0.8, "budget.low"],
 ] as const;
 
-/** Any other is `check.failed`; false where another rule tells of the same. */
+/** Other checks map to `check.failed`. False means that another rule already covers the check. */
 const RULES_OF_CHECKS: Partial<Record<CheckId, Rule | false>> = {
 	"access.failures": "auth.burst",
 	"alarms.reviewed": false,
@@ -119,7 +119,7 @@ async function machine(rpc: Rpc): Promise<Condition[]> {
 async function compliance(rpc: Rpc, firing: readonly Cause[]): Promise<Condition[]> {
 	const { laws, integrity } = await rpc.call("compliance.status", { observe: false });
 	const failed = (rule: Rule, check: string) => ({ rule, key: check, subject: check, labels: { check } });
-	// Then every check fails, and says nothing of its own matter.
+	// If the log fails verification, every check fails regardless of its subject.
 	if (!integrity.verified) return [...firing, failed("safeguard.failed", "log.verified")];
 	const controls = laws.flatMap((law) => law.controls).filter(({ state }) => state !== "not_applicable");
 	const found: Condition[] = [];
@@ -127,7 +127,8 @@ async function compliance(rpc: Rpc, firing: readonly Cause[]): Promise<Condition
 	for (const { state, checks } of laws.flatMap((law) => law.controls))
 		for (const { id } of checks.filter(({ outcome }) => outcome === "failed")) {
 			const rule = RULES_OF_CHECKS[id as CheckId] ?? (state !== "not_applicable" && "check.failed");
-			// A question under way looks like a difference until the next replay, and a new data set lacks its papers.
+			// A query in progress looks like a difference until the next replay, and a new dataset has no statement
+			// yet.
 			const forMs = rule === "check.failed" || id === "budgets.replayed" ? 10 * MINUTE_MS : 0;
 			if (rule !== false) found.push({ ...failed(rule, id), forMs });
 		}

@@ -1,6 +1,6 @@
 /**
- * Alerts about what has happened. They are read off the audit log, from a position that is stored after the alerts
- * before it: a crash makes the node read an entry again, and never pass one over.
+ * Event alerts, derived from the audit log. The read position is stored after the alerts that precede it, so
+ * a crash can cause an entry to be read twice but never skipped.
  */
 import { z } from "zod";
 import { hasCode } from "../../../../crypto/error.ts";
@@ -57,7 +57,7 @@ export class EventWatch {
 			const to = Math.min(end, (Math.floor(position.next / TILE_ENTRIES) + 1) * TILE_ENTRIES);
 			let hasCause = false;
 			for (const entry of await this.#entries(position.next, to)) {
-				// What happened under a release without alerts is no news.
+				// Ignore events from releases that had no alerts.
 				position.hasBegun ||= entry.type === "node.started" && "alerts" in entry.facts.configuration;
 				const cause = position.hasBegun && CAUSES[entry.type]?.(entry as never);
 				if (cause) await this.#fire({ ...cause, subject: cause.subject ?? (await nameOf(cause)) }, entry);

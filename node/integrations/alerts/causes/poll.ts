@@ -1,6 +1,9 @@
-/** When a source of alerts is read: one reading at a time, seldom in an idle node, and within a share of a busy one. */
+/**
+ * Schedules the reads of an alert source: one at a time, rarely on an idle node, and with bounded cost on a
+ * busy one.
+ */
 
-/** Of the time, for readings that nobody asked for. */
+/** The share of time that automatic reads may use. */
 const TIME_SHARE = 0.02;
 const LONGEST_REST_MS = 15_000;
 const AFTER_ERROR_MS = 60_000;

@@ -1,11 +1,14 @@
-/** Alertmanager's API v2. It keeps alerts in memory alone, and ends those that it is not reminded of. */
+/**
+ * The Alertmanager route (API v2). Alertmanager keeps alerts only in memory, and expires those that are not
+ * resent.
+ */
 import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
 import type { RouteOf } from "../../../config/alerts.ts";
 import { sendHttp } from "../../outbound/http.ts";
 import type { Notification } from "../notification.ts";
 import { type Message, requireAccepted, type Transport } from "./transport.ts";
 
-/** So long that a node which is down over a weekend is not taken for mended. */
+/** Long enough that an alert does not appear resolved while a node is down for a weekend. */
 const FIRING_DAYS = 3;
 const TEST_MS = 300_000;
 

@@ -1,4 +1,7 @@
-/** E-mail. Neither a password nor a message is sent before TLS stands and the server's certificate is verified. */
+/**
+ * The email route. No password or message is sent until TLS is established and the server's certificate is
+ * verified.
+ */
 import { createTransport } from "nodemailer";
 import MailComposer from "nodemailer/lib/mail-composer";
 import { AlthingError } from "../../../../crypto/error.ts";

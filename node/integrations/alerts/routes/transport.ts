@@ -1,9 +1,9 @@
-/** What each kind of route implements. */
+/** The interface that each kind of alert route implements. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Outbound } from "../../outbound/connection.ts";
 import type { Notification } from "../notification.ts";
 
-/** Made before it is sent, so that the audit log can have its hash first. */
+/** A message is built before it is sent, so that its hash can be logged first. */
 export interface Message {
 	readonly body: string;
 	/** Throws `egress.rejected` where another attempt would fare no better, else another `egress.*`. */
@@ -16,7 +16,9 @@ export interface Transport {
 	reminder?(firing: readonly Notification[]): Message;
 }
 
-/** They are about the message. Others, such as 401 and 404, pass when somebody mends the receiver. */
+/**
+ * These statuses reject the message itself. Others, such as 401 and 404, clear when the receiver is fixed.
+ */
 const FINAL_STATUSES = new Set([400, 410, 413, 415, 422]);
 
 /** @throws AlthingError `egress.rejected`, `egress.bad_answer` */

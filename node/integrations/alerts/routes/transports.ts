@@ -1,4 +1,4 @@
-/** Only the kinds of routes that are configured are loaded. */
+/** Loads the transport of an alert route on demand. */
 import type { Route } from "../../../config/alerts.ts";
 import type { Transport } from "./transport.ts";
 

@@ -1,4 +1,4 @@
-/** A CloudEvent in structured mode, with the symmetric signature of Standard Webhooks. */
+/** The webhook route: a CloudEvent in structured mode, with a Standard Webhooks HMAC signature. */
 import { createHmac } from "node:crypto";
 import type { RouteOf } from "../../../config/alerts.ts";
 import { sendHttp } from "../../outbound/http.ts";

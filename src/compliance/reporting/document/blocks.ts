@@ -1,4 +1,7 @@
-/** A document for people, apart from its format: HTML and PDF are made of the same blocks, so they say the same. */
+/**
+ * A format-independent document model. HTML and PDF are rendered from the same blocks, so their content is
+ * identical.
+ */
 
 /** What a text is marked as. The words say it too: colour alone carries no meaning. */
 export type Tone = "passed" | "failed" | "gap" | "unknown" | "muted";

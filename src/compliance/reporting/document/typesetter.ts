@@ -1,4 +1,4 @@
-/** Sets rows of text on the pages of a PDF: breaks lines and pages, and ties each text to its structure element. */
+/** Lays out text on PDF pages: breaks lines and pages, and tags each text with its structure element. */
 import { create, type Font } from "fontkit";
 import { INK, SHADE } from "../../../charts/colors.ts";
 import { linesOf, type Text, TONES, toneOf } from "./blocks.ts";

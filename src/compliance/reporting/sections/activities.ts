@@ -1,4 +1,4 @@
-/** Registers by event in a report: jobs, disclosures, exported models, requests of individuals. */
+/** Report sections for jobs, disclosures, exported models and data subject requests. */
 
 import { EXACT_TEXT, exactStated } from "../../../audit/statedDisclosure.ts";
 import { dayOf } from "../../registers/deadlines.ts";

@@ -1,4 +1,4 @@
-/** The controls of one law in a report: at a glance, and each with its evidence. */
+/** Report sections for one law's controls: an overview, and the evidence for each control. */
 
 import {
 	type AttestationResult,

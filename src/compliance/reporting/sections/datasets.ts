@@ -1,4 +1,4 @@
-/** Registers by data set in a report: records of processing, the draft impact assessment, erasures. */
+/** Report sections for datasets: records of processing, the draft impact assessment and erasures. */
 import { dayOf } from "../../registers/deadlines.ts";
 import type { AffectedJob } from "../../registers/erasure.ts";
 import type { ProcessingRecord } from "../../registers/processing.ts";

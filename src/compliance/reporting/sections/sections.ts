@@ -1,4 +1,4 @@
-/** A report as a document for people: which sections it has under which laws, and their order. */
+/** Assembles a report's sections into a document, depending on the laws that it covers. */
 import { minuteText } from "../../registers/wording.ts";
 import { type Document, paragraph } from "../document/blocks.ts";
 import { type Report, titleOf } from "../report.ts";

@@ -1,4 +1,4 @@
-/** The first page of a report, for who reads no other, and the last, on how to check it. */
+/** A report's first section, the summary, and its last, the verification instructions. */
 
 import { CONTROL_STATES } from "../../../audit/declarations/laws.ts";
 import { SERIES } from "../../../charts/colors.ts";
