@@ -17,13 +17,13 @@ import { normalizedText, normalText, publicText } from "./features/text.ts";
 /** What a model learns to tell. */
 export const labelSchema = z.discriminatedUnion("kind", [
 	z.strictObject({
-		kind: z.literal("class"),
-		column: z.string().min(1),
-		/** The public list of classes; its order is the order of a model's outputs. */
+		kind: z.literal("class").describe("Classification: the model predicts one of `classes`."),
+		column: z.string().min(1).describe("Name of the label column."),
 		classes: z
 			.array(publicText)
 			.min(2)
-			.refine((classes) => new Set(classes).size === classes.length, "classes must be distinct"),
+			.refine((classes) => new Set(classes).size === classes.length, "classes must be distinct")
+			.describe("Public list of classes, in the order of the model outputs."),
 		otherwise: publicText
 			.optional()
 			.describe(
@@ -31,9 +31,11 @@ export const labelSchema = z.discriminatedUnion("kind", [
 			),
 	}),
 	z.strictObject({
-		kind: z.literal("number"),
-		column: z.string().min(1),
-		bounds: boundsSchema,
+		kind: z.literal("number").describe("Regression: the model predicts a number."),
+		column: z.string().min(1).describe("Name of the label column."),
+		bounds: boundsSchema.describe(
+			"Public minimum and maximum of the label. Values outside them are clamped.",
+		),
 		decimal: decimalSchema.optional(),
 		missingValues: missingValuesSchema.optional(),
 	}),
@@ -57,8 +59,9 @@ export const datasetSchemaShape = z
 			.refine(
 				(name) => !/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}]/u.test(name),
 				"must be one line of printable text",
-			),
-		label: labelSchema,
+			)
+			.describe("Name of the schema, visible to other members."),
+		label: labelSchema.describe("The column that models predict."),
 		key: z
 			.union([z.string().min(1), z.array(z.string().min(1)).min(1).max(16)], {
 				error: "must be the name of a column, or a list of up to 16",
@@ -79,7 +82,7 @@ export const datasetSchemaShape = z
 			.describe(
 				"All columns of a file without a header, in order. The default is the features followed by the label.",
 			),
-		features: featuresSchema,
+		features: featuresSchema.describe("The columns that models use as inputs."),
 	})
 	.superRefine(({ label, key, ignore = [], features }, { addIssue }) => {
 		if (label.kind === "class" && label.otherwise !== undefined && !label.classes.includes(label.otherwise))

@@ -40,7 +40,7 @@ const unreadable = z
 	);
 
 const numberColumn = z.strictObject({
-	kind: z.literal("number"),
+	kind: z.literal("number").describe("A numeric column."),
 	bounds: boundsSchema.describe(
 		"Public minimum and maximum, in the column's unit. Values outside them are clamped.",
 	),
@@ -51,7 +51,7 @@ const numberColumn = z.strictObject({
 	unreadable,
 });
 const categoryColumn = z.strictObject({
-	kind: z.literal("category"),
+	kind: z.literal("category").describe("A categorical column, one-hot encoded."),
 	values: z
 		.array(normalizedText)
 		.min(1)
@@ -61,7 +61,7 @@ const categoryColumn = z.strictObject({
 	missingValues,
 });
 const yesNoColumn = z.strictObject({
-	kind: z.literal("yes-no"),
+	kind: z.literal("yes-no").describe("A Boolean column."),
 	yes: z
 		.array(normalizedText)
 		.min(1)
@@ -82,7 +82,7 @@ const yesNoColumn = z.strictObject({
 	unreadable,
 });
 const dateColumn = z.strictObject({
-	kind: z.literal("date"),
+	kind: z.literal("date").describe("A date column."),
 	bounds: z
 		.tuple([isoDate, isoDate])
 		.refine(([first, last]) => first < last, "the first date must be before the last one")
@@ -95,7 +95,7 @@ const dateColumn = z.strictObject({
 	unreadable,
 });
 
-const named = { name: normalizedText };
+const named = { name: normalizedText.describe("Name of the column in the file.") };
 const namedColumn = z.discriminatedUnion("kind", [
 	numberColumn.extend(named),
 	categoryColumn.extend(named),
@@ -174,9 +174,15 @@ export function wordsOf({ yes, no }: Pick<YesNoColumn, "yes" | "no">): {
 
 const countedFeatures = z
 	.strictObject({
-		count: z.int().gte(1),
-		/** One pair for all features, or one pair per feature, in the order of the columns. */
-		bounds: z.union([boundsSchema, z.array(boundsSchema)]),
+		count: z
+			.int()
+			.gte(1)
+			.describe("Number of numeric feature columns, matched by position instead of by name."),
+		bounds: z
+			.union([boundsSchema, z.array(boundsSchema)])
+			.describe(
+				"Public minimum and maximum: one pair for all features, or one pair per feature in column order.",
+			),
 		scale,
 	})
 	.refine(
