@@ -63,7 +63,7 @@ export class CoefficientRing {
 		if (values.length > this.degree || !values.every(Number.isSafeInteger))
 			throw new AlthingError(
 				"encryption.too_long",
-				`Only whole numbers are encrypted, and at most ${this.degree}.`,
+				`A plaintext must consist of at most ${this.degree} integers.`,
 			);
 		const coefficients = new BigUint64Array(this.degree);
 		for (let i = 0; i < values.length; i++)
@@ -157,7 +157,8 @@ export class CoefficientRing {
 			this.primes.every((prime, k) =>
 				polynomial.subarray(k * this.degree, (k + 1) * this.degree).every((word) => word < prime),
 			);
-		if (!isOne) throw new AlthingError("encryption.malformed", "What should be a polynomial is none.");
+		if (!isOne)
+			throw new AlthingError("encryption.malformed", "The received bytes are not a valid polynomial.");
 		return polynomial;
 	}
 
@@ -219,5 +220,8 @@ export function bytesOf({ buffer, byteOffset, byteLength }: BigUint64Array): Uin
 
 function requireSize(bytes: Uint8Array, most: number, what: string): void {
 	if (bytes.length <= most) return;
-	throw new AlthingError("encryption.malformed", `${what} has ${bytes.length} bytes; ${most} are the most.`);
+	throw new AlthingError(
+		"encryption.malformed",
+		`${what} has ${bytes.length} bytes; the maximum is ${most}.`,
+	);
 }

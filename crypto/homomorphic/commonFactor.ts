@@ -117,7 +117,7 @@ export class CommonFactor {
 			)
 				return;
 		}
-		throw new AlthingError("encryption.unproven", "It is not shown to be made as it should be.");
+		throw new AlthingError("encryption.unproven", "Its proof of well-formedness is invalid.");
 	}
 
 	free(): void {

@@ -111,7 +111,7 @@ export function productLayout(securityBits: SecurityBits, rows: number, length: 
 	if (length < 1 || length > degree)
 		throw new AlthingError(
 			"encryption.too_long",
-			`A vector of ${length} numbers does not fit; ${degree} do.`,
+			`A vector must have 1 to ${degree} entries, not ${length}.`,
 		);
 	const perReply = Math.floor(degree / length);
 	return { rows, length, perReply, replies: Math.ceil(rows / perReply) };
@@ -155,7 +155,10 @@ export class MatrixOwner {
 				`There are ${vectors.length} encrypted vectors for ${matrices.length} matrices.`,
 			);
 		if (matrices.some((matrix) => matrix.some((value) => !(Math.abs(value) <= MAX_FACTOR))))
-			throw new AlthingError("encryption.too_large", "A factor is not below 2^17, so its noise would show.");
+			throw new AlthingError(
+				"encryption.too_large",
+				"A matrix entry exceeds 2^17, so noise flooding would not hide it.",
+			);
 		const encrypted: Ciphertext[] = [];
 		try {
 			for (const vector of vectors) encrypted.push(this.#ring.read(vector));
@@ -218,6 +221,6 @@ function requireReplies(replies: readonly Uint8Array[], layout: ProductLayout, d
 	if (replies.length === layout.replies && layout.length * layout.perReply <= degree) return;
 	throw new AlthingError(
 		"encryption.malformed",
-		`There are ${replies.length} encrypted products where ${layout.replies} should be.`,
+		`Received ${replies.length} encrypted products, but expected ${layout.replies}.`,
 	);
 }

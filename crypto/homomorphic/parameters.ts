@@ -31,7 +31,7 @@ export function degreeFor(securityBits: SecurityBits, primeBits: readonly number
 	if (found !== undefined) return Number(found[0]);
 	throw new AlthingError(
 		"encryption.insecure_parameters",
-		`No polynomials of a degree up to 32768 give a modulus of ${bits} bits ${securityBits} bits of security.`,
+		`No polynomial degree up to 32768 provides ${securityBits} bits of security with a ${bits}-bit modulus.`,
 		{ securityBits, bits },
 	);
 }

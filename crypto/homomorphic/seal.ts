@@ -91,7 +91,10 @@ export function loadReceived(
 		isPlain(NUMBERS_AT) &&
 		(seedAt() >= bytes.length || isPlain(seedAt()));
 	if (!isReadable)
-		throw new AlthingError("encryption.malformed", `What should be ${what} is none, or is compressed.`);
+		throw new AlthingError(
+			"encryption.malformed",
+			`Expected ${what}, but the data is malformed or compressed.`,
+		);
 	refusable(what, "encryption.malformed", () => into.loadFromArray(context, bytes));
 }
 
@@ -107,7 +110,7 @@ export function readCiphertext(opened: Opened, bytes: Uint8Array, primes: number
 		const hasForm =
 			ciphertext.size() === 2 && ciphertext.coeffModulusSize() === primes && !ciphertext.isNttForm();
 		if (!hasForm || ciphertext.isTransparent())
-			throw new AlthingError("encryption.malformed", "A ciphertext has another form than it should have.");
+			throw new AlthingError("encryption.malformed", "A ciphertext does not have the expected form.");
 		return ciphertext;
 	} catch (error) {
 		ciphertext.delete();
@@ -127,6 +130,6 @@ export function refusable<Result>(what: string, code: string, compute: () => Res
 		if (error instanceof AlthingError) throw error;
 		const { message } = error as { readonly message?: unknown };
 		const reason = Array.isArray(message) ? message.at(-1) : message;
-		throw new AlthingError(code, `The encryption library refuses ${what}: ${reason}.`);
+		throw new AlthingError(code, `The encryption library rejected ${what}: ${reason}.`);
 	}
 }

@@ -130,7 +130,7 @@ export class PublicKeyOfAll {
 
 	private constructor(ring: CoefficientRing, common: Uint8Array, parts: readonly Proven[], own: number) {
 		if (parts.length > MAX_KEY_PARTS)
-			throw new AlthingError("encryption.malformed", `A key has ${MAX_KEY_PARTS} parts at most.`);
+			throw new AlthingError("encryption.malformed", `A key can have at most ${MAX_KEY_PARTS} shares.`);
 		this.#ring = ring;
 		this.#place = own;
 		this.#a = new CommonFactor(ring, common);
@@ -230,7 +230,7 @@ export async function openSum(
 	if (doubled === undefined)
 		throw new AlthingError(
 			"encryption.noise_exhausted",
-			"A sum does not decrypt: a part of its decryption is missing, or belongs to another sum or key.",
+			"The sum cannot be decrypted: a decryption share is missing, or belongs to another sum or key.",
 		);
 	// Halves modulo an odd number.
 	return doubled.map((twice, i) => (twice % 2n === 0n ? twice : twice + modulusAt(i)) / 2n);
@@ -259,7 +259,7 @@ export function readFrom<Result>(place: number, read: () => Result): Result {
 		return read();
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
-		const message = `What party ${place + 1} sent cannot be used: ${error.message}`;
+		const message = `Party ${place + 1} sent unusable data: ${error.message}`;
 		throw new AlthingError(error.code, message, { places: [place] });
 	}
 }

@@ -71,7 +71,7 @@ function checkLengths(key: Uint8Array, nonce: Uint8Array): void {
 	if (key.length !== KEY_BYTES || nonce.length !== NONCE_BYTES) {
 		throw new AlthingError(
 			"crypto.bad_key",
-			`AES-256-GCM takes a key of ${KEY_BYTES} and a nonce of ${NONCE_BYTES} bytes, not ${key.length} and ${nonce.length}.`,
+			`AES-256-GCM requires a ${KEY_BYTES}-byte key and a ${NONCE_BYTES}-byte nonce, not ${key.length} and ${nonce.length} bytes.`,
 		);
 	}
 }
@@ -79,6 +79,6 @@ function checkLengths(key: Uint8Array, nonce: Uint8Array): void {
 function notAuthentic(): AlthingError {
 	return new AlthingError(
 		"crypto.not_authentic",
-		"The sealed data was changed, or sealed under another key or for another purpose.",
+		"The encrypted data was modified, or was encrypted with another key or for another purpose.",
 	);
 }

@@ -51,7 +51,7 @@ export class Opening {
 		} catch (cause) {
 			throw new AlthingError(
 				"crypto.not_authentic",
-				"The sealed data was changed, or sealed under another key or for another purpose.",
+				"The encrypted data was modified, or was encrypted with another key or for another purpose.",
 				{},
 				{ cause },
 			);

@@ -91,7 +91,7 @@ export function publicKeyOf(peer: PeerId): Uint8Array {
  */
 export function peerIdFromPublicKey(raw: Uint8Array): PeerId {
 	if (raw.length !== PUBLIC_KEY_BYTES || isSmallOrder(raw)) {
-		throw new AlthingError("crypto.bad_key", `Not a sound Ed25519 public key (${raw.length} bytes).`);
+		throw new AlthingError("crypto.bad_key", `Not a valid Ed25519 public key (${raw.length} bytes).`);
 	}
 	const bytes = new Uint8Array(PEER_ID_PREFIX.length + PUBLIC_KEY_BYTES);
 	bytes.set(PEER_ID_PREFIX);

@@ -104,9 +104,15 @@ export function deriveKey(
 	lengthBytes: number = KEY_BYTES,
 ): Uint8Array {
 	if (!Number.isInteger(lengthBytes) || lengthBytes < 1 || lengthBytes > 255 * KEY_BYTES)
-		throw new AlthingError("crypto.bad_length", `HKDF gives 1 to 8160 bytes, not ${lengthBytes}.`);
+		throw new AlthingError(
+			"crypto.bad_length",
+			`The HKDF output length must be 1 to 8160 bytes, not ${lengthBytes}.`,
+		);
 	if (Buffer.byteLength(info) > MAX_INFO_BYTES)
-		throw new AlthingError("crypto.bad_length", `The purpose of a key has at most ${MAX_INFO_BYTES} bytes.`);
+		throw new AlthingError(
+			"crypto.bad_length",
+			`The HKDF info string can have at most ${MAX_INFO_BYTES} bytes.`,
+		);
 	// Node takes a KeyObject faster than bytes, even counting its creation.
 	return new Uint8Array(hkdfSync("sha256", createSecretKey(secret), salt, info, lengthBytes));
 }
@@ -149,7 +155,7 @@ function badKey(length: number): AlthingError {
 function lowOrder(cause?: unknown): AlthingError {
 	return new AlthingError(
 		"crypto.low_order",
-		"The other side's X25519 key gives an all-zero secret; refuse the peer that sent it.",
+		"The peer's X25519 key has low order and produces an all-zero shared secret.",
 		{},
 		{ cause },
 	);

@@ -55,7 +55,7 @@ export function treeOfHashes(hashes: Uint8Array): MerkleTree {
 			let depth = 0;
 			while (2 ** depth < to - from) depth++;
 			const found = nodeAt(depth, from / 2 ** depth);
-			if (found === undefined) throw new RangeError(`leaves ${from} to ${to} are no subtree`);
+			if (found === undefined) throw new RangeError(`leaves ${from} to ${to} do not form a subtree`);
 			return found;
 		},
 		proof: (index, room = new Uint8Array(HASH_BYTES * (levels.length - 1))) => {
@@ -70,7 +70,8 @@ export function treeOfHashes(hashes: Uint8Array): MerkleTree {
 				copyBytes(room, end, level, sibling, HASH_BYTES);
 				end += HASH_BYTES;
 			}
-			if (end > room.length) throw new RangeError(`a proof of ${end} bytes has room for ${room.length}`);
+			if (end > room.length)
+				throw new RangeError(`a proof of ${end} bytes does not fit in ${room.length} bytes`);
 			return end === room.length ? room : room.subarray(0, end);
 		},
 	};

@@ -79,21 +79,21 @@ export async function openWithPassphrase(
 	if (sealed.length < HEADER_BYTES + TAG_BYTES + CHECKSUM_BYTES) throw corrupt("it is too short");
 	const header = sealed.slice(0, HEADER_BYTES);
 	const content = sealed.subarray(HEADER_BYTES, sealed.length - CHECKSUM_BYTES);
-	if (!equalBytes(header.subarray(0, MAGIC.length), MAGIC)) throw corrupt("it is not a sealed keystore");
+	if (!equalBytes(header.subarray(0, MAGIC.length), MAGIC)) throw corrupt("it is not an encrypted keystore");
 	if (!equalBytes(sealed.subarray(sealed.length - CHECKSUM_BYTES), checksumOf(header, content))) {
 		throw corrupt("its checksum does not match");
 	}
 	const version = header[MAGIC.length];
 	if (version !== VERSION) throw corrupt(`its format version ${version} is not known to this release`);
 	const cost = costOf(header);
-	if (!acceptable(cost)) throw corrupt("its header asks for memory or time out of all proportion");
+	if (!acceptable(cost)) throw corrupt("its header requests an unreasonable amount of memory or time");
 	const key = await deriveKeyFromPassphrase(passphrase, header.subarray(SALT_AT, NONCE_AT), cost);
 	try {
 		return open(key, header.subarray(NONCE_AT), content, header);
 	} catch (cause) {
 		throw new AlthingError(
 			"keystore.wrong_passphrase",
-			"The passphrase does not open this keystore; check the passphrase and that it belongs to this node.",
+			"The passphrase does not unlock this keystore. Check the passphrase, and that the keystore belongs to this node.",
 			{},
 			{ cause },
 		);
@@ -123,7 +123,7 @@ async function deriveKeyFromPassphrase(
 	if (message.length === 0) {
 		throw new AlthingError(
 			"keystore.empty_passphrase",
-			"The passphrase is empty; give one of at least a character.",
+			"The passphrase is empty. Enter at least one character.",
 		);
 	}
 	const parameters = {
@@ -160,6 +160,6 @@ function checksumOf(header: Uint8Array, content: Uint8Array): Uint8Array {
 function corrupt(why: string): AlthingError {
 	return new AlthingError(
 		"keystore.corrupt",
-		`The keystore cannot be read: ${why}. Put back the copy that was kept of it.`,
+		`The keystore cannot be read: ${why}. Restore it from a backup.`,
 	);
 }

@@ -103,7 +103,8 @@ export function multiplyBase(scalar: Scalar): Element {
  */
 export function multiply(scalar: Scalar, element: Element): Element {
 	if (isZero(element)) return IDENTITY;
-	if (!isElement(element)) throw new AlthingError("crypto.bad_value", "These bytes are no group element.");
+	if (!isElement(element))
+		throw new AlthingError("crypto.bad_value", "These bytes are not a valid group element.");
 	if (sodium.memcmp(element, GENERATOR)) return multiplyBase(scalar);
 	return isZero(scalar) ? IDENTITY : sodium.crypto_scalarmult_ristretto255(scalar, element);
 }

@@ -9,7 +9,7 @@ export class SipHash {
 
 	/** @param key 16 bytes, secret */
 	constructor(key: Uint8Array) {
-		if (key.length !== 16) throw new RangeError(`A key of SipHash has 16 bytes, not ${key.length}.`);
+		if (key.length !== 16) throw new RangeError(`A SipHash key must have 16 bytes, not ${key.length}.`);
 		const view = new DataView(key.buffer, key.byteOffset);
 		this.#key = Uint32Array.from({ length: 4 }, (_, i) => view.getUint32(4 * i, true));
 	}

@@ -61,7 +61,8 @@ async function* chunksOf(data: AsyncIterable<Uint8Array>, size: number): AsyncGe
 }
 
 function nonceOf(number: number, isLast: boolean): Uint8Array {
-	if (number >= 2 ** 32) throw new AlthingError("crypto.too_large", "A sealed stream has at most 4 PiB.");
+	if (number >= 2 ** 32)
+		throw new AlthingError("crypto.too_large", "An encrypted stream cannot exceed 4 PiB.");
 	const nonce = new Uint8Array(12);
 	new DataView(nonce.buffer).setUint32(7, number);
 	nonce[11] = isLast ? 1 : 0;

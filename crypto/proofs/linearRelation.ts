@@ -41,7 +41,7 @@ export function proveLinearRelation(
 	if (!isStatement(equations, secrets.length) || !secrets.every(isScalar))
 		throw new AlthingError(
 			"crypto.bad_value",
-			"There is no proof of an equation whose parts are no elements.",
+			"Cannot prove a relation that contains invalid group elements or scalars.",
 		);
 	const own = absorbed(transcript, equations);
 	const nonces = secrets.map(() => own.nonce(...secrets));

@@ -153,7 +153,10 @@ function shiftedVectors(
 	const values = committed.map(({ value }) => value);
 	const stated = innerProduct(ofCommitted, values) + constant + shift(ofLeft, ofRight, scales);
 	if (innerProduct(shifted.left, shifted.right) !== reduced(stated))
-		throw new AlthingError("crypto.bad_value", "There is no proof of what does not hold.");
+		throw new AlthingError(
+			"crypto.bad_value",
+			"Cannot create a proof: the witness does not satisfy the relation.",
+		);
 	return shifted;
 }
 

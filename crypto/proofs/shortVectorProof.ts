@@ -70,7 +70,8 @@ export function proveShortVector(
 		(value, i) => (value - (residues[i] as bigint)) >> BigInt(modulusBits),
 	);
 	const rest = limit - residues.reduce((sum, residue) => sum + residue * residue, 0n);
-	if (rest < 0n) throw new AlthingError("crypto.bad_value", "There is no proof that a long vector is short.");
+	if (rest < 0n)
+		throw new AlthingError("crypto.bad_value", "Cannot create a proof: the vector exceeds the norm bound.");
 	const hiding = Array.from({ length: SUMS }, () =>
 		BigInt.asUintN(HIDING_BITS, integerOf(randomBytes(SCALAR_BYTES))),
 	);

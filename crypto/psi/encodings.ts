@@ -10,5 +10,5 @@ export function isCanonical(words: DataView, at: number): boolean {
 }
 
 export function badPoint(): AlthingError {
-	return new AlthingError("psi.bad_point", "The other organization sent something that is no blinded key.");
+	return new AlthingError("psi.bad_point", "The other organization sent an invalid blinded key.");
 }

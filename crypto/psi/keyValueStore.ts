@@ -47,7 +47,7 @@ export function encodeTable(names: Uint8Array, values: Uint8Array): Uint8Array {
 		fillIn(wordsOf(table.subarray(SEED_BYTES)), solved);
 		return table;
 	}
-	throw new AlthingError("psi.no_table", "Two keys of a table of values are alike.");
+	throw new AlthingError("psi.no_table", "Cannot build the key-value store: two keys are identical.");
 }
 
 /**
@@ -57,7 +57,7 @@ export function encodeTable(names: Uint8Array, values: Uint8Array): Uint8Array {
 export function valuesIn(table: Uint8Array, names: Uint8Array): Uint8Array {
 	const places = (table.length - SEED_BYTES) / VALUE_BYTES;
 	if (!Number.isInteger(places) || places < BAND)
-		throw new AlthingError("psi.bad_table", "These bytes are no table of values.");
+		throw new AlthingError("psi.bad_table", "These bytes are not a valid key-value store.");
 	const from = wordsOf(table.subarray(SEED_BYTES));
 	const values = new Uint8Array(names.length);
 	const to = new Int32Array(values.buffer);

@@ -93,7 +93,7 @@ export function openingShare(
 	if (!isCapsule(keyset.commitments.sealing[0] as Element, description, capsule)) {
 		throw new AlthingError(
 			"threshold.bad_capsule",
-			"This was not sealed for this federation's key with this description: the file was changed, or is of another federation.",
+			"The capsule does not match this federation's key and the file's header. The file was modified, or belongs to another federation.",
 		);
 	}
 	return multiplyByShare(multiplicationOf(keyset, description, capsule), share);

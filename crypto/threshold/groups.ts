@@ -124,5 +124,5 @@ function requireNotZero(secret: Scalar): void {
 }
 
 function noElement(): AlthingError {
-	return new AlthingError("crypto.bad_value", "These bytes are no element of the group.");
+	return new AlthingError("crypto.bad_value", "These bytes are not a valid group element.");
 }

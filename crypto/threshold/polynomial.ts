@@ -47,7 +47,7 @@ export function erasePolynomial(polynomial: Polynomial): void {
  */
 export function evaluate(polynomial: Polynomial, at: number): Scalar {
 	if (!Number.isInteger(at) || at < 1 || at > MAX_INDEX)
-		throw new RangeError(`An index lies between 1 and ${MAX_INDEX}, not at ${at}.`);
+		throw new RangeError(`An index must be between 1 and ${MAX_INDEX}, not ${at}.`);
 	const value = new Int32Array(LIMBS);
 	for (let k = polynomial.length - 1; k >= 0; k--) {
 		multiplyAndAdd(value, at, polynomial[k] as Int32Array);
@@ -123,7 +123,7 @@ function limbsOfPublic(value: bigint): Int32Array {
  */
 export function weightsAt(at: number, indices: readonly number[]): Scalar[] {
 	if (new Set(indices).size !== indices.length)
-		throw new AlthingError("crypto.bad_value", "An index is named twice: its value would count double.");
+		throw new AlthingError("crypto.bad_value", "The share indices must be distinct.");
 	return indices.map((own) => {
 		let numerator = 1n;
 		let denominator = 1n;

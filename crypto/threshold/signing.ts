@@ -68,7 +68,7 @@ export class SigningNonces {
 		if (nonces === undefined) {
 			throw new AlthingError(
 				"threshold.nonces_used",
-				"These nonces have served for a signature; draw new ones.",
+				"These nonces were already used for a signature. Generate new ones.",
 			);
 		}
 		this.#nonces = undefined;
@@ -203,7 +203,7 @@ function isSame(a: NonceCommitment, b: NonceCommitment): boolean {
 function badCommitments(): AlthingError {
 	return new AlthingError(
 		"threshold.bad_commitments",
-		"These are not the commitments of enough different holders of this key, as they gave them.",
+		"The nonce commitments must be valid, unmodified, and from enough distinct holders of this key.",
 	);
 }
 

@@ -27,7 +27,7 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 		federation: { name: job.federation, members: facts.participants },
 		rounds: { completed: record.round, planned: spec.training.rounds },
 		data: {
-			description: `${spec.description ?? `Data set "${spec.data.set}"`}, described as "${description.name}"; the records stayed ${isAlone ? "where they are" : `with the ${facts.participants} sites`}.`,
+			description: `${spec.description ?? `Dataset "${spec.data.set}"`}, with schema "${description.name}"; the records stayed ${isAlone ? "at the organization" : `with the ${facts.participants} participants`}.`,
 			features: featureLines(description, isTreeJob(spec)),
 			label: labelLine(description, isTreeJob(spec) ? tableOf(spec) : modelOf(spec)),
 		},
@@ -57,11 +57,7 @@ function privacyOf(spec: ModelSpec, { epsilonSpent, delta }: ModelFacts): ModelC
 			// A job that spent nothing yet still has the bound that it was planned with.
 			epsilon: epsilonSpent ?? privacy.epsilon,
 			delta: delta ?? privacy.delta,
-			accountant: `${
-				"noiseSchedule" in privacy && privacy.noiseSchedule === "adaptive"
-					? "the Renyi filter for noise chosen from earlier releases"
-					: "the tightest of privacy-loss distribution and Renyi divergence"
-			}; integer noise charged as the Gaussian it is a post-processing of`,
+			accountant: `${"noiseSchedule" in privacy && privacy.noiseSchedule === "adaptive" ? "Renyi privacy filter, for noise that adapts to earlier releases" : "the tighter of privacy loss distribution and Renyi accounting"}; discrete noise is accounted for as a post-processing of Gaussian noise`,
 		},
 	];
 }
@@ -72,38 +68,38 @@ function mechanismLimits(spec: ModelSpec, isAlone: boolean): string[] {
 		if (traitsOf(spec).showsContributions)
 			return ["Other participants saw each organization's update individually and without noise."];
 		return [
-			"Secure aggregation hid each site's update from everybody else, but the sums of every round carry no noise: all other sites together, or a sum over few sites, can tell much about one site.",
+			"Secure aggregation hid each participant's update, but the round sums contain no noise. A sum over few participants, or a coalition of all other participants, can reveal a lot about one participant.",
 		];
 	}
 	const noise =
 		privacy.mechanism === "distributed_gaussian"
-			? "Sites add the noise in shares: the stated epsilon holds while no more sites leave out their noise, or pool what they know, than the federation's charter assumes to be corrupt."
-			: "Each site adds all the noise for its own records itself: the stated epsilon does not depend on what other sites do, only on this site's own software.";
+			? "Participants add the noise jointly (distributed differential privacy). The stated epsilon holds as long as the number of participants that omit their noise or collude does not exceed the number that the federation's charter assumes to be corrupt."
+			: "Each participant adds all the noise for its own records. The stated epsilon depends only on this participant's software, not on the behavior of the others.";
 	const unit =
 		privacy.unit === "client"
-			? "The unit is one organization's whole data set; that it took part, and when, is not hidden."
-			: "The unit is one record of one site: a person with several records has the loss of them all, and what a site's data set says as a whole (its size, its mix of labels) is not hidden.";
+			? "The privacy unit is one organization's entire dataset. Whether and when the organization took part is not hidden."
+			: "The privacy unit is one record of one participant. A person with several records incurs their combined privacy loss. Properties of a participant's dataset as a whole, such as its size and label distribution, are not hidden.";
 	return [
 		...(isAlone ? [] : [noise]),
 		unit,
-		"Epsilon counts this job alone; other jobs on the same records add to it, as the organization's budget ledger does.",
-		"How long training takes, who took part and when are not covered.",
+		"Epsilon covers this job only. Other jobs on the same records add to it, as recorded in the organization's budget ledger.",
+		"The guarantee does not cover how long training took, who took part, or when.",
 	];
 }
 
 function startLimits({ model }: ModelSpec): string[] {
 	if (!("start" in model) || model.start === undefined) return [];
 	return [
-		`Training went on from another model (parameters ${model.start}): what that one had learnt, and from whose records, is not counted here.`,
+		`Training continued from another model (parameters ${model.start}). The privacy loss of that model's training data is not counted here.`,
 	];
 }
 
 function trainerLimits({ model, privacy }: ModelSpec): string[] {
 	if (model.kind !== "trainer") return [];
 	if (privacy.mechanism === "none" || privacy.unit === "client")
-		return [`Each organization's own process trained, of the code ${model.code}.`];
+		return [`Each organization trained with its own process, running code ${model.code}.`];
 	return [
-		`Gradients were computed by each organization's own process, of the code ${model.code}. Epsilon holds if that code clips each record's gradient by itself: every organization's node tries this with some of its records before its first private round, and takes no part with code that fails.`,
+		`Each organization computed gradients with its own process, running code ${model.code}. Epsilon holds only if that code clips each record's gradient individually. Every node tests this on some of its records before its first private round, and does not take part if the test fails.`,
 	];
 }
 
@@ -132,7 +128,7 @@ function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] 
 				? ""
 				: isBinned
 					? "; missing values have a bin of their own"
-					: `; ${column.missing} stands for a missing value, with an input that tells so`;
+					: `; missing values are replaced by ${column.missing} and flagged by an indicator input`;
 		return `${column.name}${unit}${column.kind === "number" ? "" : ":"} ${inputs}${missing}`;
 	});
 }

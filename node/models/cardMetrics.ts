@@ -38,7 +38,7 @@ export function cardMetrics(
 export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number): string[] {
 	const { privacy, training } = spec;
 	if ("records" in training && usesAllRecords({ training }))
-		return ["This model has no metrics, because it was fitted to all records, including the held-out ones."];
+		return ["This model has no metrics, because it was fitted to all records, including the test set."];
 	const { evaluatedRounds } = shown;
 	if (evaluatedRounds === undefined)
 		return [
@@ -48,7 +48,7 @@ export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number
 		];
 	if (shown.tooNoisy)
 		return [
-			"The model was evaluated, but its metrics are mostly noise and are left out. More held-out records or a larger epsilon would help.",
+			"The model was evaluated, but its metrics are mostly noise and are left out. A larger test set or a larger epsilon would help.",
 		];
 	const measured = `The metrics were measured on ${whoseRecords(spec)}, and belong to ${whoseMetrics(spec, evaluatedRounds, rounds)}.`;
 	if (privacy.mechanism === "none") return [measured];
@@ -56,7 +56,7 @@ export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number
 		measured,
 		lacksInterval(shown)
 			? "The metrics contain noise, and the version that trained this model recorded no interval: they may be far off. `althing model evaluate` measures the model again."
-			: "The intervals cover the noise in the metrics. The sampling error of the held-out records is not included.",
+			: "The intervals cover the noise in the metrics. The sampling error of the test set is not included.",
 	];
 }
 
@@ -70,5 +70,5 @@ function whoseMetrics(spec: ModelSpec, evaluatedRounds: number, rounds: number):
 function whoseRecords({ selection, training, privacy }: ModelSpec): string {
 	const isPart = selection !== undefined || ("schedule" in training && training.schedule === "buffered");
 	const isMean = "unit" in privacy && privacy.unit === "client";
-	return `held-out records${isPart ? " of a subset of the organizations" : ""}${isMean ? ", with each organization counting alike" : ""}`;
+	return `the test sets${isPart ? " of a subset of the organizations" : ""}${isMean ? ", with each organization weighted equally" : ""}`;
 }

@@ -30,7 +30,7 @@ export class EvaluatedModels {
 				if (loaded === undefined || !isReleased(loaded) || modelName(loaded).hash !== hash) {
 					throw new AlthingError(
 						"evaluation.not_released",
-						`Job ${job} has left no such common model here: members evaluate together what they have trained together, once it is finished.`,
+						`This node has no such released global model for job ${job}. Members can jointly evaluate only models that they have finished training together.`,
 						{ job },
 					);
 				}
@@ -50,7 +50,7 @@ export function requireSameRecords({ record, spec }: LoadedModel, description: D
 	if (isSameShape(spec.data.description, description)) return;
 	throw new AlthingError(
 		"evaluation.other_records",
-		`Model ${record.id} was trained on other features or labels than those of "${description.name}": choose a data set with the model's description.`,
+		`Model ${record.id} was trained on different features or labels than those of "${description.name}". Choose a dataset with the model's schema.`,
 		{ model: record.id },
 	);
 }

@@ -54,7 +54,7 @@ export interface JobModel {
 }
 
 export function noPersonalModel(jobId: string, why: string): AlthingError {
-	return new AlthingError("model.no_personal", `Job ${jobId} has no personal model here: ${why}.`, {
+	return new AlthingError("model.no_personal", `Job ${jobId} has no personal model on this node: ${why}.`, {
 		job: jobId,
 	});
 }

@@ -21,7 +21,7 @@ export async function readModelFile(path: string, largestBytes: number): Promise
 	if (path.endsWith(".onnx")) return importOnnx(await bytesOf(path, largestBytes));
 	if (path.endsWith(".safetensors")) return importSafetensors(await bytesOf(path, largestBytes));
 	if (path.endsWith(".xgboost.json"))
-		throw unreadable(path, "it holds trees, and jobs go on from networks alone");
+		throw unreadable(path, "it contains trees, and a job can continue only from a network");
 	if (path.endsWith(".json")) {
 		const modelJson = new TextDecoder().decode(await bytesOf(path, 0));
 		const parts: Uint8Array[] = [];
@@ -33,19 +33,16 @@ export async function readModelFile(path: string, largestBytes: number): Promise
 		}
 		return importLayersModel({ modelJson, weights: Buffer.concat(parts) });
 	}
-	throw unreadable(
-		path,
-		"its name ends neither in .onnx nor in .safetensors, nor is it a LayersModel's model.json",
-	);
+	throw unreadable(path, "it must be an .onnx file, a .safetensors file, or the model.json of a LayersModel");
 }
 
 async function bytesOf(path: string, largestBytes: number): Promise<Uint8Array> {
 	try {
 		const found = await stat(path);
-		if (!found.isFile()) throw new Error("it is no file");
+		if (!found.isFile()) throw new Error("it is not a regular file");
 		if (found.size > Math.max(0, largestBytes) + BESIDE_WEIGHTS_BYTES)
 			throw new Error(
-				`it has ${found.size} bytes, and other members take ${largestBytes} at once (network.limits.maximumPayloadMiB)`,
+				`it has ${found.size} bytes, but other members accept at most ${largestBytes} (network.limits.maximumPayloadMiB)`,
 			);
 		return await readFile(path);
 	} catch (cause) {

@@ -96,7 +96,7 @@ export class Models implements ModelService {
 	async parameters(jobId: string): Promise<Float32Array> {
 		const { model } = await this.#recorded.find(jobId);
 		if (model instanceof JobNetwork) return await model.parameters();
-		throw new AlthingError("model.not_found", `Job ${jobId} trains no network.`, { model: jobId });
+		throw new AlthingError("model.not_found", `Job ${jobId} does not train a network.`, { model: jobId });
 	}
 
 	import(params: { path: string }): Promise<ImportedModel> {

@@ -166,8 +166,8 @@ export class RecordedModels {
 		if (only !== undefined && matches.length === 1) return await this.load(only);
 		const why =
 			matches.length > 1
-				? `"${name}" begins the ids of ${matches.length} jobs with a model: give more of it`
-				: `There is no model of "${name}": no round of such a job is finished here, or a newer model took its place. See model.list`;
+				? `"${name}" matches ${matches.length} jobs with a model. Use a longer prefix`
+				: `There is no model for "${name}": no such job has finished a round on this node, or a newer model has replaced it. See model.list`;
 		throw new AlthingError("model.not_found", `${why}.`, { model: name });
 	}
 
@@ -210,7 +210,7 @@ export class RecordedModels {
 		}
 		throw new AlthingError(
 			"model.missing_state",
-			`The model's state ${hash} is not stored here any more. If a newer one took its place just now, try again; if the disk lost it, try again when another participant of the job is connected, which gives it back, or export the same model there.`,
+			`The model state ${hash} is not stored on this node. If a newer model has just replaced it, try again. If it was lost from disk, try again when another participant of the job is connected and can restore it, or export the model from that participant.`,
 			{ state: hash },
 		);
 	}

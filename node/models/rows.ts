@@ -49,7 +49,7 @@ export function codesOf(
 		if (cells.length !== count) {
 			throw new AlthingError(
 				"model.bad_input",
-				`Row ${row + 1} has ${cells.length} values, the model takes ${count}: the features of "${description.name}" in the order of its columns, without the label.`,
+				`Row ${row + 1} has ${cells.length} values, but the model requires ${count}: the features of "${description.name}" in column order, without the label.`,
 				{ row: row + 1, column: Math.min(cells.length, count) + 1, expected: count, actual: cells.length },
 			);
 		}
@@ -89,7 +89,7 @@ function cellsByName(
 	if (missing.length === 0) return columns.map(({ name }) => given[name]!);
 	throw new AlthingError(
 		"model.bad_input",
-		`Row ${row + 1} lacks ${missing.map(({ name }) => `"${name}"`).join(", ")}. Give null for a missing value.`,
+		`Row ${row + 1} lacks ${missing.map(({ name }) => `"${name}"`).join(", ")}. Use null for a missing value.`,
 		{ row: row + 1, column: columns.indexOf(missing[0]!) + 1 },
 	);
 }
@@ -107,7 +107,7 @@ function codeReader(column: FeatureColumn): (cell: Cell) => number | undefined {
 
 const WANTED = {
 	number: "a finite float32 number",
-	date: "a date as 1980-12-31",
+	date: "a date such as 1980-12-31",
 	"yes-no": "yes or no",
 	category: "a text",
 } as const;
@@ -121,7 +121,7 @@ function badCell(
 	const what =
 		code === undefined
 			? `is not ${WANTED[described.kind]}`
-			: "is missing, and the description has no value to put there";
+			: "is missing, and the schema defines no replacement value";
 	return new AlthingError(
 		"model.bad_input",
 		`Row ${row + 1}, column ${column + 1} ("${described.name}") ${what}.`,
@@ -153,7 +153,7 @@ export function namedPredictions(
 	if (!outputs.every(Number.isFinite)) {
 		throw new AlthingError(
 			"model.not_finite",
-			"The model has no finite answer to these rows: its training diverged. Train it again with a lower learning rate.",
+			"The model's predictions for these rows are not finite, because its training diverged. Train it again with a lower learning rate.",
 		);
 	}
 	const { label } = description;

@@ -57,7 +57,7 @@ export function readDescription(described: Uint8Array): SealedDescription {
 	try {
 		return descriptionSchema.parse(decodeCanonical(described, MAX_HEADING_BYTES));
 	} catch (cause) {
-		throw unreadable("its description is damaged, or of a newer release", cause);
+		throw unreadable("its metadata is damaged, or was written by a newer release", cause);
 	}
 }
 
@@ -86,7 +86,7 @@ export function readHeading(beginning: Uint8Array): SealedHeading {
 	if (!equalBytes(beginning.subarray(0, MAGIC.length), MAGIC)) {
 		throw new AlthingError(
 			"seal.not_sealed",
-			"This file was not sealed to a federation: `althing model seal` writes those that can be opened.",
+			"This file was not encrypted to a federation. Use `althing model seal` to create one.",
 		);
 	}
 	const at = MAGIC.length + 4;
@@ -94,17 +94,17 @@ export function readHeading(beginning: Uint8Array): SealedHeading {
 		beginning.length < at
 			? Number.POSITIVE_INFINITY
 			: new DataView(beginning.buffer, beginning.byteOffset + MAGIC.length, 4).getUint32(0);
-	if (beginning.length < at + length) throw unreadable("it ends in its heading");
+	if (beginning.length < at + length) throw unreadable("its header is truncated");
 	let heading: z.infer<typeof headingSchema>;
 	try {
 		heading = headingSchema.parse(decodeCanonical(beginning.subarray(at, at + length), MAX_HEADING_BYTES));
 	} catch (cause) {
-		throw unreadable("its heading is damaged", cause);
+		throw unreadable("its header is damaged", cause);
 	}
 	const description = readDescription(heading.description);
 	const publicKey = Uint8Array.from(Buffer.from(description.key, "hex"));
 	if (!isCapsule(publicKey, heading.description, heading.capsule))
-		throw unreadable("its heading was changed after it was sealed");
+		throw unreadable("its header was modified after encryption");
 	return { description, described: heading.description, capsule: heading.capsule, lengthBytes: at + length };
 }
 
@@ -126,7 +126,7 @@ export async function* openFiles(
 	for await (const chunk of openStream(key, chunks)) {
 		for (let at = 0; at < chunk.length; ) {
 			while (left === 0 && file < files.length - 1) left = files[++file]?.sizeBytes ?? 0;
-			if (left === 0) throw unreadable("it holds more than its description says");
+			if (left === 0) throw unreadable("it contains more data than its header declares");
 			const bytes = chunk.subarray(at, at + left);
 			yield { file, bytes };
 			at += bytes.length;
@@ -134,9 +134,9 @@ export async function* openFiles(
 		}
 	}
 	if (left > 0 || files.slice(file + 1).some(({ sizeBytes }) => sizeBytes > 0))
-		throw unreadable("it holds less than its description says");
+		throw unreadable("it contains less data than its header declares");
 }
 
 function unreadable(why: string, cause?: unknown): AlthingError {
-	return new AlthingError("seal.unreadable", `This sealed file cannot be read: ${why}.`, {}, { cause });
+	return new AlthingError("seal.unreadable", `This encrypted file cannot be read: ${why}.`, {}, { cause });
 }

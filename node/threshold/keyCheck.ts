@@ -17,7 +17,8 @@ export function keyChecks(status: KeyStatus | undefined): Check[] {
 			name,
 			state: "warning",
 			detail: `${organization} ${what}`,
-			remedy: "its own signatures prove it: talk to it, or expel it with `althing federation expel`",
+			remedy:
+				"its own signatures prove this; contact the organization, or expel it with `althing federation expel`",
 		}),
 	);
 	return [...(key === null ? unmade(making) : [standing(key)]), ...pending(status), ...guilty];
@@ -30,7 +31,7 @@ function pending({ renewal, repairs, conflict }: KeyStatus): Check[] {
 			name,
 			state: "warning",
 			detail: `${organization} asks for a repair of its share`,
-			remedy: "confirm with its operator that its node was not broken into, then run `althing keys approve`",
+			remedy: "confirm with its operator that the node was not compromised, then run `althing keys approve`",
 		}),
 	);
 	if (renewal?.overdue)
@@ -39,14 +40,15 @@ function pending({ renewal, repairs, conflict }: KeyStatus): Check[] {
 			state: "warning",
 			detail: `the renewal of the shares is overdue: ${RENEWAL_REASONS[renewal.reason]} (${renewal.since})`,
 			remedy:
-				"the old shares stay valid until enough holders are connected; `althing peers` shows who is away",
+				"the old shares stay valid until enough holders are connected; `althing peers` shows which are offline",
 		});
 	if (conflict !== null)
 		checks.push({
 			name,
 			state: "failed",
 			detail: `this node refuses epoch ${conflict.epoch}, which a quorum signed: ${conflict.reason}`,
-			remedy: "seal nothing more, and compare `althing keys show` with the other members (docs/keys.md)",
+			remedy:
+				"stop encrypting files to this key, and compare `althing keys show` with the other members (docs/how-to/membership-and-keys.md)",
 		});
 	return checks;
 }
@@ -54,13 +56,13 @@ function pending({ renewal, repairs, conflict }: KeyStatus): Check[] {
 /** Too few members for a key are no trouble of its own. */
 function unmade(making: KeyStatus["making"]): Check[] {
 	if (making === null) return [];
-	const remedy = "it is made as soon as enough members are connected, the earliest ones among them";
-	return [{ name, state: "warning", detail: "the federation's key is not made yet", remedy }];
+	const remedy = "the key is generated once enough members are connected, including the earliest members";
+	return [{ name, state: "warning", detail: "the federation's key has not been generated yet", remedy }];
 }
 
 function standing({ epoch, threshold, holders }: NonNullable<KeyStatus["key"]>): Check {
 	const ready = holders.filter((holder) => holder.ready).length;
-	const detail = `epoch ${epoch}; ${ready} of ${holders.length} holders are known to have their shares, ${threshold} can use it`;
+	const detail = `epoch ${epoch}; ${ready} of ${holders.length} holders are known to have their shares, ${threshold} are required`;
 	if (holders.some((holder) => holder.self && !holder.ready)) {
 		const remedy = `${threshold} connected holders can repair it; unless this node only missed a routine epoch, ask their operators to run \`althing keys approve\``;
 		return { name, state: "warning", detail: `${detail}; this node lacks its own`, remedy };
@@ -70,6 +72,6 @@ function standing({ epoch, threshold, holders }: NonNullable<KeyStatus["key"]>):
 		name,
 		state: "warning",
 		detail,
-		remedy: "connect more members: nothing can be signed or opened now",
+		remedy: "connect more members; until then, nothing can be signed or decrypted",
 	};
 }

@@ -176,7 +176,7 @@ export class Keyring {
 	async #command(input: (nowMs: number) => ReturnType<ThresholdKeys["refresh"]>): Promise<void> {
 		let refused: unknown = new AlthingError(
 			"rpc.stopping",
-			"the node is stopping; repeat the command after its start",
+			"the node is stopping; repeat the command after it restarts",
 		);
 		this.#driver.step((nowMs) => {
 			try {

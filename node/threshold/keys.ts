@@ -89,7 +89,7 @@ export class Keys implements KeyService {
 			throw new AlthingError(
 				"keys.no_repair",
 				named === undefined
-					? "no repair of this member's share waits for approval; `althing keys show` lists those that do"
+					? "no repair of this member's share is awaiting approval; `althing keys show` lists pending repairs"
 					: "several members have this name; give the peer id that `althing keys show` lists",
 			);
 		await keyring.approveRepair(named.peer, caller.tokenName);
@@ -104,14 +104,14 @@ export class Keys implements KeyService {
 		if (threshold === undefined && refreshDays === undefined && !newKey) {
 			throw new AlthingError(
 				"keys.no_change",
-				"say what is to change: the threshold, the days between renewals, or that another key is to be made; `althing keys refresh` renews the shares as they are",
+				"specify a new threshold, a new renewal interval, or a new key; to renew the shares without other changes, run `althing keys refresh`",
 			);
 		}
 		if (threshold !== undefined) requirePossible(head, threshold);
 		const before = head.rules.thresholdKey;
 		const generation = this.#keyring?.view().latest?.generation;
 		if (newKey && generation === undefined)
-			throw new AlthingError("keys.none", "there is no key yet that another one could replace");
+			throw new AlthingError("keys.none", "there is no key to replace yet");
 		const thresholdKey = {
 			...before,
 			...(threshold === undefined ? {} : { threshold }),
@@ -119,7 +119,7 @@ export class Keys implements KeyService {
 			...(newKey && generation !== undefined ? { generation: generation + 1 } : {}),
 		};
 		if (changedRules({ thresholdKey: before ?? {} }, { thresholdKey }).length === 0)
-			throw new AlthingError("keys.no_change", "the charter says so already");
+			throw new AlthingError("keys.no_change", "the charter already has these settings");
 		return federation.amend({ ...head.rules, thresholdKey });
 	}
 
@@ -184,7 +184,7 @@ export class Keys implements KeyService {
 function noFederation(): AlthingError {
 	return new AlthingError(
 		"federation.none",
-		"this node is no member of a federation, and only a federation has a key",
+		"this node is not a member of a federation, so it has no threshold key",
 	);
 }
 
@@ -195,7 +195,7 @@ function requirePossible(charter: Charter, threshold: number): void {
 	if (threshold >= least && threshold <= members - f) return;
 	throw new AlthingError(
 		"keys.bad_threshold",
-		`with ${members} members of whom ${f} may be corrupt, the threshold lies between ${least} and ${members - f}: below, the corrupt ones could use the key; above, they could keep the others from using it`,
+		`with ${members} members, of which ${f} may be corrupt, the threshold must be between ${least} and ${members - f}. A lower threshold would let the corrupt members use the key, and a higher one would let them block its use`,
 		{ members, corruption: f, least, most: members - f },
 	);
 }

@@ -77,7 +77,7 @@ export class Approvals {
 		if (this.#known.has(name))
 			throw new AlthingError(
 				"trainer.exists",
-				`there is a trainer ${name} already; remove it to add changed code`,
+				`trainer ${name} already exists; remove it before you add changed code`,
 				{ name },
 			);
 		await removeCompiled(folder);
@@ -108,7 +108,7 @@ export class Approvals {
 		if (known !== undefined && equalBytes(known, sha256(Buffer.from(token)))) return;
 		throw new AlthingError(
 			"trainer.bad_token",
-			`There is no trainer ${name} with this token here: it is in trainers/${name}.token in the node's data directory.`,
+			`This node has no trainer ${name} with this token. The token is in trainers/${name}.token in the node's data directory.`,
 			{ name },
 		);
 	}
@@ -117,7 +117,7 @@ export class Approvals {
 	async requireSameCode(name: string): Promise<void> {
 		const { folder, code } = this.require(name);
 		if ((await hashCode(folder)) === code) return;
-		const message = `the code in ${folder} has changed since trainer ${name} was added: look at it, then remove the trainer and add it again`;
+		const message = `the code in ${folder} has changed since trainer ${name} was added; review it, then remove the trainer and add it again`;
 		throw new AlthingError("trainer.changed", message, { name });
 	}
 
@@ -135,7 +135,7 @@ export class Approvals {
 		if (TOKEN.test(token.trim())) return token.trim();
 		this.#options.log.warn(
 			{ trainer: name },
-			`the trainer's token, ${TRAINERS_FOLDER}/${name}.token in the data directory, was missing or damaged: there is a new one`,
+			`the trainer's token (${TRAINERS_FOLDER}/${name}.token in the data directory) was missing or damaged and has been replaced`,
 		);
 		return await this.#newToken(name);
 	}

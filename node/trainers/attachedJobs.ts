@@ -57,9 +57,10 @@ export function refusalOfTrainer({
 	readonly spec: Pick<ResolvedJobSpec, "robustness">;
 	readonly plan: Pick<TrainingPlan, "model">;
 }): string | undefined {
-	if (plan.model.tensors === undefined) return "its records are held by a trainer: take model.kind trainer";
+	if (plan.model.tensors === undefined)
+		return "its records are held by a trainer, so set model.kind to trainer";
 	if (robustness?.mode === "clear" && robustness.rule === "trust_score")
-		return "trust scores are computed from records in the job file, which a trainer has not got; take another rule";
+		return "trust scores are computed from records in the job file, which a trainer cannot use; choose another rule";
 	return undefined;
 }
 
@@ -135,15 +136,18 @@ export class AttachedJobs {
 	): AlthingError | undefined {
 		const why = refusalOfTrainer({ spec, plan });
 		if (why !== undefined)
-			return new AlthingError("data.cannot_stream", `data set ${spec.data.set} has a trainer here: ${why}`);
+			return new AlthingError(
+				"data.cannot_stream",
+				`dataset ${spec.data.set} uses a trainer on this node: ${why}`,
+			);
 		const { model } = spec;
 		if (model.kind !== "trainer" || model.name !== name)
 			return new AlthingError(
 				"trainer.other_trainer",
-				`data set ${spec.data.set} is held by trainer ${name} here, and the job asks for another`,
+				`dataset ${spec.data.set} is held by trainer ${name} on this node, but the job requires a different trainer`,
 			);
 		if (this.#approvals.get(name)?.code === model.code) return undefined;
-		const message = `trainer ${name} is added here with other code than the job's (${model.code.slice(0, 12)}): read the code that its submitter published, then \`althing trainer add\``;
+		const message = `trainer ${name} was approved on this node with different code than the job's (${model.code.slice(0, 12)}); review the code that the submitter published, then run \`althing trainer add\``;
 		return new AlthingError("trainer.not_approved", message, { code: model.code });
 	}
 
@@ -186,7 +190,7 @@ export class AttachedJobs {
 		if (records.content !== dataset.content)
 			throw new AlthingError(
 				"data.changed",
-				`trainer ${name} has other records than when data set ${dataset.name} was registered; remove the data set and add it again`,
+				`the records of trainer ${name} have changed since dataset ${dataset.name} was registered; remove the dataset and add it again`,
 			);
 		this.#attachments.release(attached);
 		const { correlation } = plan;
@@ -236,7 +240,10 @@ export class AttachedJobs {
 			.of(name)
 			.finish(jobId, parameters)
 			.catch((error: unknown) =>
-				this.#options.log.warn({ err: error, trainer: name, jobId }, "the trainer has not got its model"),
+				this.#options.log.warn(
+					{ err: error, trainer: name, jobId },
+					"the trained model was not delivered to the trainer",
+				),
 			);
 	}
 
@@ -278,7 +285,7 @@ export class AttachedJobs {
 		this.#options.log.warn(
 			{ trainer: name, jobId },
 			failed < requested
-				? "the trainer cannot compute some records, which count as zero: its output says which"
+				? "the trainer cannot compute some records, which count as zero; its output lists them"
 				: "the trainer failed on every record of a request, and the job spends budget without learning from them: see its output, and pause the job if this repeats",
 		);
 	}
@@ -287,8 +294,8 @@ export class AttachedJobs {
 		this.#options.log.warn(
 			{ err: error, trainer: name, jobId },
 			sitsOut
-				? "the trainer has failed, and this organization sits the round out"
-				: "zeros stand for what the trainer should have answered, and are charged",
+				? "the trainer failed, so this organization skips the round"
+				: "the trainer's answer is replaced by zeros, and the privacy budget is still charged",
 		);
 		// One that hangs, or is about to end, would be taken for running: the next round starts it again.
 		if (error.code === "trainer.silent") this.#attachments.stopProcess(name);
@@ -297,14 +304,14 @@ export class AttachedJobs {
 }
 
 function keepsFailing(name: string): AlthingError {
-	const message = `trainer ${name} has failed in ${MAX_FAILURES} rounds in a row: look at what its process has printed, and at the node's log; then \`althing job resume\``;
+	const message = `trainer ${name} has failed in ${MAX_FAILURES} rounds in a row; check its output and the node's log, then run \`althing job resume\``;
 	return new AlthingError("trainer.keeps_failing", message, { trainer: name });
 }
 
 /** By its layers alone. @throws AlthingError `trainer.not_clipped` where the process says that it cannot clip records */
 export function requireClipping({ unclipped }: Pick<Attached, "unclipped">): void {
 	if (unclipped === undefined) return;
-	const message = `the trainer's model cannot be trained in private, since its records cannot be clipped one by one: ${unclipped}`;
+	const message = `the trainer's model cannot be trained with DP-SGD, because it does not support per-record clipping: ${unclipped}`;
 	throw new AlthingError("trainer.not_clipped", message);
 }
 
@@ -323,19 +330,19 @@ function requireSame({ model, privacy }: ResolvedJobSpec, attached: Attached): v
 			tensor === undefined ? "nothing" : `${tensor[0]} [${tensor[1].join(", ")}]`;
 		throw new AlthingError(
 			"trainer.other_layout",
-			`the job exchanges ${text(wanted)} where the trainer here has ${text(here)}`,
+			`the job exchanges ${text(wanted)}, but this node's trainer has ${text(here)}`,
 		);
 	}
 	if (model.base !== base && model.base !== formerBase)
 		throw new AlthingError(
 			"trainer.other_base",
-			"what is not exchanged, frozen parameters and buffers, differs from the submitter's: load the same model",
+			"the frozen parameters and buffers differ from the submitter's; load the same base model",
 		);
 	if (privacy.mechanism === "none" || !protectsRecords(privacy)) return;
 	requireClipping(attached);
 	if (privacy.clipping === "per_layer" && !clipsLayers)
 		throw new AlthingError(
 			"trainer.no_layers",
-			"the job clips each layer by itself, which the trainer's model cannot (`clipped_sum_by_layer`): take privacy.clipping flat",
+			"the job requires per-layer clipping, which the trainer's model does not implement (`clipped_sum_by_layer`); set privacy.clipping to flat",
 		);
 }

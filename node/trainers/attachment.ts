@@ -202,7 +202,7 @@ export class Attachment {
 		this.#require(session);
 		this.#attached = undefined;
 		if (this.#open?.id !== id) return;
-		const message = `the process of trainer ${this.#name} has ended with an error, which it has printed`;
+		const message = `the process of trainer ${this.#name} exited with an error; see its output`;
 		this.#open.settle.reject(new AlthingError("trainer.failed", message, { trainer: this.#name }));
 	}
 
@@ -232,7 +232,7 @@ export class Attachment {
 	}
 
 	#late(): AlthingError {
-		const message = `the trainer ${this.#name} has not answered before the job went on`;
+		const message = `trainer ${this.#name} did not answer before the round ended`;
 		return new AlthingError("trainer.late", message, { trainer: this.#name });
 	}
 
@@ -269,27 +269,27 @@ export class Attachment {
 
 	#silent(): void {
 		this.#attached = undefined;
-		const message = `the trainer ${this.#name} has not been heard of for ${SILENCE_MS / 1000} s`;
+		const message = `trainer ${this.#name} has not responded for ${SILENCE_MS / 1000} s`;
 		this.#open?.settle.reject(new AlthingError("trainer.silent", message, { trainer: this.#name }));
 	}
 
 	#require(session: string): void {
 		if (this.#attached?.session === session) return;
 		if (this.#attached === undefined) {
-			const message = `No process is attached for ${this.#name}, since the node was started again or has not heard of it: attach again.`;
+			const message = `No process is attached for ${this.#name}, because the node restarted or lost contact with it. Attach again.`;
 			throw new AlthingError("trainer.not_attached", message, { trainer: this.#name });
 		}
-		const message = `This process is not the one that trains for ${this.#name} any more: attach again, or end it.`;
+		const message = `Another process has replaced this one as trainer ${this.#name}. Attach again, or stop this process.`;
 		throw new AlthingError("trainer.replaced", message, { trainer: this.#name });
 	}
 
 	#otherRecords(): AlthingError {
-		const message = `the process of trainer ${this.#name} was started again with other records`;
+		const message = `the process of trainer ${this.#name} restarted with different records`;
 		return new AlthingError("trainer.other_records", message, { trainer: this.#name });
 	}
 
 	#away(): AlthingError {
-		const message = `no process is attached for trainer ${this.#name}: start it, and it takes part from the next round on`;
+		const message = `no process is attached for trainer ${this.#name}; start it to take part from the next round`;
 		return new AlthingError("trainer.away", message, { trainer: this.#name });
 	}
 }

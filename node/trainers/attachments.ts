@@ -30,7 +30,7 @@ const hashSchema = z.string().regex(/^[0-9a-f]{64}$/);
 const attachSchema = z.strictObject({
 	protocol: z.literal(
 		PROTOCOL,
-		`this node speaks version ${PROTOCOL} with trainers: install the package of its release`,
+		`this node uses trainer protocol version ${PROTOCOL}; install the Python package of the same release`,
 	),
 	layout: tensorsSchema,
 	base: hashSchema,
@@ -97,7 +97,7 @@ export class Attachments implements TrainerRequests {
 			"trainer.away",
 			start === undefined
 				? `no process is attached for trainer ${name}: start it first`
-				: `the process of trainer ${name} has not attached within ${START_MS / 1000} s: trainers/${name}.log in the data directory has what it says`,
+				: `the process of trainer ${name} did not attach within ${START_MS / 1000} s; see trainers/${name}.log in the data directory`,
 			{ name },
 		);
 	}
@@ -116,7 +116,7 @@ export class Attachments implements TrainerRequests {
 			return await this.require(name);
 		} catch (error) {
 			if (participants === 1 || this.#approvals.get(name) === undefined) throw error;
-			this.#log.warn({ err: error, trainer: name, jobId }, "a job waits for its trainer here");
+			this.#log.warn({ err: error, trainer: name, jobId }, "a job is waiting for its trainer on this node");
 			onAway?.();
 			return await this.of(name).forRound(jobId, round);
 		}
@@ -141,7 +141,7 @@ export class Attachments implements TrainerRequests {
 				return ask(message);
 			throw new AlthingError(
 				"trainer.away",
-				`trainer ${name} came back with other records or another model: start it as it was`,
+				`trainer ${name} reattached with different records or a different model; restart it with the original ones`,
 				{ name },
 			);
 		};
@@ -174,7 +174,7 @@ export class Attachments implements TrainerRequests {
 	parametersOf(name: string, attached: Attached): Float32Array {
 		const parameters = this.#parameters.get(attached);
 		if (parameters !== undefined) return parameters;
-		const message = `trainer ${name} works for a job, which has tried its clipping before the first private round; start it again to try it by hand`;
+		const message = `trainer ${name} is working on a job, which tests its clipping before the first private round; restart the trainer to test it manually`;
 		throw new AlthingError("trainer.busy", message, { name });
 	}
 
@@ -212,7 +212,7 @@ export class Attachments implements TrainerRequests {
 		if (!said.success) throw badAttachment(said.error.issues[0]?.message ?? "unknown shape");
 		const { layout, base, formerBase, jobs, layers: clipsLayers, unclipped } = said.data;
 		if (!(parameters instanceof Float32Array) || parameters.length !== parameterCount(modelOf({ layout })))
-			throw badAttachment("its parameters are not those of its layout");
+			throw badAttachment("its parameters do not match its layout");
 		const session = toHex(randomBytes(16));
 		const records = new HeldRecords(digests, shapes);
 		const attached = { session, layout, base, formerBase, records, jobs, clipsLayers, unclipped };

@@ -51,7 +51,7 @@ async function filesIn(folder: string, below: string): Promise<string[]> {
 		if (entry.isDirectory()) {
 			if (!IGNORED.has(entry.name)) files.push(...(await filesIn(folder, path)));
 		} else if (entry.isFile()) files.push(path);
-		else throw unreadable(folder, `${path} is a link, or no file`);
+		else throw unreadable(folder, `${path} is a link or a special file`);
 		if (files.length > MAX_FILES) throw unreadable(folder, `it has more than ${MAX_FILES} files`);
 	}
 	return files;
@@ -71,6 +71,6 @@ function whyNotListed({ code, message }: NodeJS.ErrnoException): string {
 }
 
 function unreadable(folder: string, why: string, cause?: unknown): AlthingError {
-	const message = `The trainer's folder ${folder} cannot be taken: ${why}. Keep the code in a folder of its own, records and environments elsewhere.`;
+	const message = `The trainer's folder ${folder} cannot be used: ${why}. Keep the code in its own folder, separate from data and environments.`;
 	return new AlthingError("trainer.unreadable_code", message, { folder }, { cause });
 }

@@ -26,7 +26,10 @@ type Perform = (job: AttachedTask["job"], task: unknown) => Promise<LocalOutcome
 let site: { readonly trainer: AttachedTrainer; readonly tasks: object } | undefined;
 
 function openSite({ spec, plan, records }: AttachedTask["job"]) {
-	if (records?.kind !== "parts") throw new TypeError("a trainer's records are numbers, in two parts");
+	if (records?.kind !== "parts")
+		throw new TypeError(
+			"a trainer's records must be record numbers, split into a training set and a test set",
+		);
 	const trainer = new AttachedTrainer(spec, plan, records.train);
 	return { trainer, tasks: trainingWorkerTasks(new JobCache(WARM_BYTES), trainer) };
 }

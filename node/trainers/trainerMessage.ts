@@ -62,7 +62,8 @@ export function unpackMessage(body: Uint8Array): TrainerMessage {
 			},
 		]) => {
 			const length = sizeOf(shape);
-			if (to - from !== 4 * length || dataAt + to > body.length) throw badMessage(`array ${name} is cut off`);
+			if (to - from !== 4 * length || dataAt + to > body.length)
+				throw badMessage(`array ${name} is truncated`);
 			const data = body.subarray(dataAt + from, dataAt + to);
 			// Where it lies, as our package sends it; others may begin it at any byte.
 			const { buffer, byteOffset } = data.byteOffset % 4 === 0 ? data : data.slice();
@@ -78,10 +79,10 @@ function jsonOf(text: string): unknown {
 	try {
 		return JSON.parse(text);
 	} catch (cause) {
-		throw badMessage("it holds text that is no JSON", cause);
+		throw badMessage("it contains invalid JSON", cause);
 	}
 }
 
 function badMessage(why: string, cause?: unknown): AlthingError {
-	return new AlthingError("trainer.bad_message", `This is no message of a trainer: ${why}.`, {}, { cause });
+	return new AlthingError("trainer.bad_message", `Invalid trainer message: ${why}.`, {}, { cause });
 }

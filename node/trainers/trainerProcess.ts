@@ -55,7 +55,7 @@ export class TrainerProcess {
 			this.#child = undefined;
 			throw new AlthingError(
 				"trainer.cannot_start",
-				`the trainer's command does not start (${cause instanceof Error ? cause.message : cause}): ${program} in ${directory}`,
+				`the trainer's command failed to start (${cause instanceof Error ? cause.message : cause}): ${program} in ${directory}`,
 				{ program },
 				{ cause },
 			);

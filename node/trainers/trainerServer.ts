@@ -85,7 +85,7 @@ export class TrainerServer {
 		if (area !== "trainers" || request.method !== "POST")
 			throw new AlthingError(
 				"rpc.not_found",
-				"There is nothing here but POST /trainers/NAME/attach and what follows it.",
+				"This socket serves only POST /trainers/NAME/attach and the requests that follow it.",
 			);
 		this.#requests.authenticate(name, request.headers.authorization?.replace(/^Bearer /, "") ?? "");
 		if (action === "attach") {
@@ -111,7 +111,7 @@ export class TrainerServer {
 		} else if (action !== "next")
 			throw new AlthingError(
 				"rpc.not_found",
-				"A trainer attaches, answers, fails, or asks for what is next.",
+				"Unknown trainer action. Use attach, next, answer, progress or failed.",
 			);
 		await this.#sendNext(name, session, response);
 	}
@@ -147,7 +147,7 @@ export class TrainerServer {
 		if (!(size <= this.#largestBytes))
 			throw new AlthingError(
 				"rpc.too_large",
-				`A trainer's message has at most ${this.#largestBytes} bytes here, and says how many: raise policy.maximumParameters for larger models.`,
+				`A trainer's message must declare its length and have at most ${this.#largestBytes} bytes. For larger models, raise policy.maximumParameters.`,
 				{ limitBytes: this.#largestBytes },
 			);
 		const body = new Uint8Array(size);
@@ -156,7 +156,7 @@ export class TrainerServer {
 			body.set(piece as Buffer, at);
 			at += (piece as Buffer).length;
 		}
-		if (at !== size) throw new AlthingError("trainer.bad_message", "The message was cut off on its way.");
+		if (at !== size) throw new AlthingError("trainer.bad_message", "The message was truncated in transit.");
 		return body;
 	}
 }

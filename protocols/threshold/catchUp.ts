@@ -108,7 +108,7 @@ export class CatchUp {
 				? plan.previous === null || plan.format === undefined
 				: plan.previous !== null && equalBytes(plan.previous, previous.hash);
 		if (epoch === undefined || !isPreviousRight || !mayHaveKey(chain, plan.charterVersion)) {
-			blame(from, "showed a key that the members did not decide on", out);
+			blame(from, "sent a key epoch that the members did not certify", out);
 			return undefined;
 		}
 		const candidate: Candidate = { epoch, previous, dealings: new Map(), state: "collecting" };
@@ -126,7 +126,7 @@ export class CatchUp {
 			const hash = dealingHash(federationId, dealing);
 			const isNamed = named.some((one) => one.dealer === dealing.dealer && equalBytes(one.hash, hash));
 			if (!isNamed || !isDealingSigned(federationId, dealing)) {
-				blame(from, "showed a dealing that is not part of its epoch", out);
+				blame(from, "sent a dealing that is not part of its epoch", out);
 				return;
 			}
 			if (!isSamePlan(dealing.plan, plan)) {

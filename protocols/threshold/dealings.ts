@@ -118,7 +118,7 @@ export class Dealings {
 			isDealingSigned(federationId, dealing) &&
 			(values === undefined || (from === dealer && areValuesSigned(federationId, dealing, values)));
 		if (!isSigned || (values !== undefined && values.index !== this.#index)) {
-			const message = `${from} sent a dealing that its dealer did not sign so.`;
+			const message = `${from} sent a dealing that does not match its dealer's signature.`;
 			out.fault({ peer: from, code: "keys.unsigned_dealing", message, proof: false });
 			return false;
 		}

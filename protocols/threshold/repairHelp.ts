@@ -94,7 +94,7 @@ export class RepairHelp {
 			isSplitOf(keyset, repair.lost, repair.helpers, sender, commitments) &&
 			isPiece(commitments, repair.helpers.indexOf(own), piece);
 		if (!isRight) {
-			const fault = `${from} sent a piece of another share than its own.`;
+			const fault = `${from} sent a repair piece that does not match its own share.`;
 			out.fault({ peer: from, code: "keys.wrong_piece", message: fault, proof: false });
 			return;
 		}

@@ -83,7 +83,7 @@ export class Repairs {
 		if (!this.#waiting.delete(holder))
 			throw new AlthingError(
 				"keys.no_repair",
-				"no repair of this member's share waits for approval; `althing keys show` lists those that do",
+				"no repair of this member's share is awaiting approval; `althing keys show` lists pending repairs",
 			);
 		this.#permits.approve(holder, this.#options.unixMs(), out);
 		this.#sendPermit(holder, true, out);

@@ -158,7 +158,7 @@ export class ShareRepair {
 			this.#avoided.add(helper);
 			if (isOwn && !equalBytes(answer.heard, heard)) continue;
 			const peer = keyset.holders[helper - 1] as PeerId;
-			const message = `${peer} answered with a wrong part of this node's share.`;
+			const message = `${peer} sent an invalid contribution to the repair of this node's share.`;
 			out.fault({ peer, code: "keys.wrong_piece", message, proof: false });
 		}
 	}

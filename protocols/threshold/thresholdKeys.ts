@@ -190,7 +190,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		if (this.#requireKey().share === undefined) {
 			throw new AlthingError(
 				"keys.no_share",
-				"this node has no share of the key at present; ask another member to run `althing keys refresh`, or get the share back first with `althing keys recover`",
+				"this node currently has no share of the key; ask another member to run `althing keys refresh`, or first recover the share with `althing keys recover`",
 			);
 		}
 		return this.#step((out) => {
@@ -226,7 +226,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		if (this.current !== undefined) return this.current;
 		throw new AlthingError(
 			"keys.none",
-			`this federation has no key yet: it is made when ${this.#chain.head.rules.minimumCohort} members are there and enough of them are connected`,
+			`this federation has no key yet; it is generated once there are ${this.#chain.head.rules.minimumCohort} members and enough of them are connected`,
 		);
 	}
 

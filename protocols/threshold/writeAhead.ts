@@ -81,7 +81,7 @@ export function decodeKeyWriteAhead(encoded: Uint8Array): KeyWriteAhead {
 		// The cause is left out: it may quote a secret.
 		throw new AlthingError(
 			"keys.corrupt_promise",
-			"A stored promise about the federation's key cannot be read; restore the data directory from a backup.",
+			"A write-ahead record of the federation's key cannot be read. Restore the data directory from a backup.",
 		);
 	}
 }

@@ -129,7 +129,7 @@ describe("explainable boosting, with a node killed on the way", () => {
 		};
 		const { id } = await fleet.node(0).call("job.submit", { spec: other });
 		const refused = await fleet.node(0).untilJob(id, ({ state }) => state === "rejected");
-		expect(refused.reason).toContain("no such common model");
+		expect(refused.reason).toContain("no such released global model");
 	});
 
 	it("refuses what is for networks, and says what to do instead", async () => {
@@ -138,7 +138,7 @@ describe("explainable boosting, with a node killed on the way", () => {
 		for (const [advice, ...command] of [
 			["onnx, xgboost", "model", "export", job, "--format", "safetensors"],
 			["leave out --personal", "model", "export", job, "--personal"],
-			["holds trees", "model", "import", join(folder, "model.xgboost.json")],
+			["contains trees", "model", "import", join(folder, "model.xgboost.json")],
 			["budget audit", "privacy", "audit", "--data", "digits-8x8", "--job", file],
 			[
 				"onnx, tfjs, safetensors",

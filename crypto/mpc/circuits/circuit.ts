@@ -60,7 +60,10 @@ export class BooleanCircuitBuilder {
 		const lanes = this.#commonLanes(a, b);
 		this.#ands += lanes;
 		if (this.#ands > MAX_ANDS)
-			throw new AlthingError("circuits.too_large", "A circuit has 2^32 AND gates at most; divide the work.");
+			throw new AlthingError(
+				"circuits.too_large",
+				"A circuit must have fewer than 2^32 AND gates. Split the computation.",
+			);
 		return this.#add({ op: "and", a, b, lanes });
 	}
 

@@ -45,7 +45,7 @@ export function gatesFor(labels: number): Gates {
 	} catch (cause) {
 		throw new AlthingError(
 			"circuits.too_large",
-			`A circuit needs ${Math.ceil((labels * LABEL_BYTES) / 2 ** 20)} MiB of memory for its labels, which is more than there is: divide the work.`,
+			`The circuit needs ${Math.ceil((labels * LABEL_BYTES) / 2 ** 20)} MiB of memory for its labels, which is more than is available. Split the computation.`,
 			{},
 			{ cause },
 		);

@@ -32,7 +32,7 @@ export class DealtSharing {
 		if (!(own.threshold >= 0 && 2 * own.threshold < own.parties))
 			throw new AlthingError(
 				"sharing.bad_parameters",
-				`Of ${own.parties} parties fewer than half may be corrupt, not ${own.threshold}.`,
+				`Fewer than half of the ${own.parties} parties may be corrupt, but the threshold is ${own.threshold}.`,
 			);
 		this.#field = field;
 		this.#own = own;
@@ -99,7 +99,7 @@ export class DealtSharing {
 		if (length > this.available)
 			throw new AlthingError(
 				"sharing.exhausted",
-				`${length} random elements are needed and ${this.available} are left of those that were dealt.`,
+				`${length} random elements are needed, but only ${this.available} of the dealt ones remain.`,
 			);
 		const start = this.#used;
 		this.#used += length * this.#field.words;

@@ -157,7 +157,7 @@ export class Field {
 		}
 		const squares = this.multiply(this.#squared(power, 1), a);
 		if (!squares.every((word, i) => word === (i % this.words === 0 ? 1n : 0n)))
-			throw new AlthingError("crypto.bad_value", `An element of ${this.name} is no square, or zero.`);
+			throw new AlthingError("crypto.bad_value", `An element of ${this.name} is zero or not a square.`);
 		return power;
 	}
 
@@ -176,7 +176,7 @@ export class Field {
 		if (key.length !== 32 || !Number.isSafeInteger(counter) || counter < 0)
 			throw new AlthingError(
 				"crypto.bad_key",
-				`Elements are expanded from 32 bytes and a counter, not from ${key.length} bytes and ${counter}.`,
+				`Expansion requires a 32-byte key and a non-negative integer counter, not ${key.length} bytes and ${counter}.`,
 			);
 		const block = Buffer.alloc(16);
 		block.writeBigUInt64BE(BigInt(counter));
@@ -192,7 +192,7 @@ export class Field {
 		if (!(degree >= 0 && degree < parties))
 			throw new AlthingError(
 				"crypto.bad_value",
-				`What ${degree + 1} shares open cannot be shared among ${parties} parties.`,
+				`A secret that requires ${degree + 1} shares cannot be shared among ${parties} parties.`,
 			);
 		const powers = this.#remembered(`share ${degree} ${parties}`, () => {
 			const points = Array.from({ length: parties }, (_, i) => i + 1);
@@ -345,7 +345,7 @@ export class Field {
 		if (!(shift >= 0 && shift < 64 * this.words - 1))
 			throw new AlthingError(
 				"crypto.bad_value",
-				`Elements of ${this.name} are not shifted by ${shift} bits.`,
+				`Elements of ${this.name} cannot be shifted by ${shift} bits.`,
 			);
 		const kernel = this.#start();
 		return this.#each(a, (count) => kernel.shiftRight(count, shift));
@@ -407,7 +407,7 @@ export class Field {
 		if (!scaled.every((value) => Math.abs(value) < limit))
 			throw new AlthingError(
 				"crypto.bad_value",
-				`A number times ${scale} has to be below ${limit} to be an element of ${this.name}.`,
+				`A number scaled by ${scale} must be below ${limit} in absolute value to be encoded in ${this.name}.`,
 			);
 		const kernel = this.#start();
 		const elements = new BigUint64Array(values.length * this.words);
@@ -463,7 +463,10 @@ export class Field {
 	#denominators(points: readonly number[]): readonly bigint[] {
 		return this.#remembered(`denominators ${points.join()}`, () => {
 			if (new Set(points).size < points.length)
-				throw new AlthingError("crypto.bad_value", `Points are given twice: ${points.join(", ")}.`);
+				throw new AlthingError(
+					"crypto.bad_value",
+					`The interpolation points must be distinct: ${points.join(", ")}.`,
+				);
 			return points.map((point) =>
 				this.invert(
 					points.reduce(
@@ -559,7 +562,10 @@ export class Field {
 		right: RightMatrix,
 	): void {
 		if (!Number.isInteger(rows))
-			throw new AlthingError("crypto.bad_length", `${this.lengthOf(left)} elements are no rows of ${inner}.`);
+			throw new AlthingError(
+				"crypto.bad_length",
+				`${this.lengthOf(left)} elements cannot be divided into rows of ${inner}.`,
+			);
 		this.#requireLength(left, rows * inner);
 		const kernel = this.#start();
 		const { words } = this;
@@ -596,7 +602,7 @@ export class Field {
 		if (a.length !== length * this.words)
 			throw new AlthingError(
 				"crypto.bad_length",
-				`A vector has ${this.lengthOf(a)} elements of ${this.name} where ${length} belong.`,
+				`A vector has ${this.lengthOf(a)} elements of ${this.name}, but ${length} were expected.`,
 			);
 	}
 

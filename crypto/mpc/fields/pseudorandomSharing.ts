@@ -160,7 +160,7 @@ export class PseudorandomSharing {
 		if (bits > 0 && drawn <= this.#room()) return drawn;
 		throw new AlthingError(
 			"sharing.bad_parameters",
-			`${this.#field.name} has no room to hide integers of ${bits} bits among ${this.#own.parties} parties.`,
+			`${this.#field.name} is too small to mask ${bits}-bit integers among ${this.#own.parties} parties.`,
 		);
 	}
 
@@ -180,7 +180,7 @@ export class PseudorandomSharing {
 		if (!(shift > 0 && shift < bits && bits + 1 + STATISTICAL_BITS <= drawn))
 			throw new AlthingError(
 				"sharing.bad_parameters",
-				`${this.#field.name} has no room to divide integers of ${bits} bits by 2^${shift} among ${this.#own.parties} parties.`,
+				`${this.#field.name} is too small to divide ${bits}-bit integers by 2^${shift} among ${this.#own.parties} parties.`,
 			);
 		const field = this.#field;
 		const weights = this.#normalised;

@@ -25,7 +25,10 @@ export function reconstruct(
 	const points = byPlace.flatMap((share, place) => (share === undefined ? [] : [place + 1]));
 	const shares = byPlace.filter((share) => share !== undefined);
 	if (!(degree >= 0 && degree < points.length))
-		throw new AlthingError("crypto.bad_value", `${points.length} shares do not open degree ${degree}.`);
+		throw new AlthingError(
+			"crypto.bad_value",
+			`${points.length} shares cannot reconstruct a polynomial of degree ${degree}.`,
+		);
 	const some = shares.slice(0, degree + 1);
 	const secrets = field.combine(some, field.weightsAt(0, points.slice(0, degree + 1)));
 	if (some.length === shares.length) return { secrets, wrong: [] };

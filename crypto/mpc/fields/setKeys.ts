@@ -40,14 +40,14 @@ export function setsWith(party: number, { parties, threshold }: Omit<Parties, "p
 	if (!(threshold >= 0 && threshold <= thresholdAmong(parties)))
 		throw new AlthingError(
 			"sharing.bad_parameters",
-			`Of ${parties} parties fewer than half may be corrupt, not ${threshold}.`,
+			`Fewer than half of the ${parties} parties may be corrupt, but the threshold is ${threshold}.`,
 		);
 	let count = 1;
 	for (let i = 0; i < threshold; i++) count = (count * (parties - i)) / (i + 1);
 	if (count > MAX_SETS)
 		throw new AlthingError(
 			"sharing.bad_parameters",
-			`${parties} parties of whom ${threshold} may be corrupt would need ${count} keys: above 16, share randomness by messages.`,
+			`${parties} parties with up to ${threshold} corrupt ones would need ${count} keys. With more than 16 parties, use dealt randomness.`,
 		);
 	const sets: number[][] = [];
 	const extend = (set: number[], next: number): void => {
@@ -103,7 +103,7 @@ export function agreeOnKeys(
 		if (party !== own.party && received[party]?.length !== length)
 			throw new AlthingError(
 				"sharing.bad_contribution",
-				`Party ${party} contributed ${received[party]?.length ?? 0} bytes to keys where ${length} belong.`,
+				`Party ${party} contributed ${received[party]?.length ?? 0} bytes of key material, but ${length} were expected.`,
 				{ party },
 			);
 	const checks = Array.from({ length: own.parties }, (_, other) =>

@@ -45,7 +45,10 @@ export class ZeroSummands {
 	 */
 	of(shares: BigUint64Array): BigUint64Array {
 		if (this.#weight === undefined)
-			throw new AlthingError("sharing.bad_parameters", "Products are opened by other parties than this one.");
+			throw new AlthingError(
+				"sharing.bad_parameters",
+				"This party is not one of the parties that open products.",
+			);
 		const field = this.#field;
 		const [zeros] = this.#streams.next(field.lengthOf(shares), [{ weights: this.#signs }]);
 		field.addScaled(zeros, shares, this.#weight);

@@ -157,14 +157,14 @@ class Stream {
 	 */
 	read(message: Uint8Array, expectedBytes: number, { parts }: ProductRing, primes: number): Ciphertext[] {
 		if (message.length !== expectedBytes)
-			throw malformed(`${message.length} bytes are there, and ${expectedBytes} should be`);
+			throw malformed(`received ${message.length} bytes, but expected ${expectedBytes}`);
 		if (!equalBytes(message.subarray(0, KEY_BYTES), this.#key))
 			throw new AlthingError("encryption.foreign_key", "Ciphertexts were made under another key.");
 		const number = new DataView(message.buffer, message.byteOffset + KEY_BYTES).getUint32(0);
 		if (number !== this.#next)
 			throw new AlthingError(
 				"encryption.out_of_order",
-				`Ciphertexts came as number ${number} of their stream, and number ${this.#next} is next.`,
+				`Received ciphertext message ${number}, but expected message ${this.#next}.`,
 			);
 		const bytes = (message.length - PREFIX_BYTES) / parts.length;
 		const read: Ciphertext[] = [];
@@ -282,7 +282,7 @@ export class Multiplier {
 	constructor(ring: ProductRing, context: Uint8Array, publicKeys: Uint8Array) {
 		this.#ring = ring;
 		if (publicKeys.length !== ring.sizes.keys)
-			throw malformed(`public keys have ${publicKeys.length} bytes, and ${ring.sizes.keys} are right`);
+			throw malformed(`the public keys have ${publicKeys.length} bytes instead of ${ring.sizes.keys}`);
 		const bytes = publicKeys.length / ring.parts.length;
 		this.#encryptors = ring.parts.map(({ opened }, i) => {
 			const { seal, context: parameters } = opened;
@@ -362,7 +362,7 @@ export class ProductSum {
 	/** @param elements up to {@link SLOTS} @throws AlthingError `encryption.too_long` for more than 65,536 */
 	add({ ciphertexts }: EncryptedFactor, elements: BigUint64Array): void {
 		if (++this.#terms > MAX_TERMS)
-			throw new AlthingError("encryption.too_long", `Up to ${MAX_TERMS} products are added up in one reply.`);
+			throw new AlthingError("encryption.too_long", `A reply can sum at most ${MAX_TERMS} products.`);
 		// The library refuses a product with nothing but zeros, which is no encryption.
 		if (elements.every((word) => word === 0n)) return;
 		const { parts, residues } = this.#ring;

@@ -72,7 +72,7 @@ export class Curve25519 {
 	multiplyElements(scalar: Uint8Array, elements: Uint8Array): Uint8Array | undefined {
 		// The ladder would return a wrong product in silence.
 		if ((((scalar[0] ?? 0) & 1) | ((scalar[31] ?? 0) >> 7)) !== 0)
-			throw new AlthingError("crypto.bad_value", "The scalar of the ladder is even and below 2^255.");
+			throw new AlthingError("crypto.bad_value", "The ladder requires an even scalar below 2^255.");
 		let areElements = 1;
 		const products = this.#withScalar(Uint8Array.from(scalar), () =>
 			this.#inBatches(elements, POINT_BYTES, GENERATOR, (pairs) => {
@@ -111,7 +111,7 @@ export class Curve25519 {
 		run: (pairs: number) => void,
 	): Uint8Array {
 		if (inputs.length % inputBytes !== 0)
-			throw new AlthingError("crypto.bad_length", `Each of these has ${inputBytes} bytes.`);
+			throw new AlthingError("crypto.bad_length", `Each input must have ${inputBytes} bytes.`);
 		const { memory, pointsAt, mostPairs } = this.#kernel;
 		const room = new Uint8Array(memory.buffer, pointsAt.value, PAIR_BYTES * mostPairs.value);
 		const outputs = new Uint8Array((inputs.length / inputBytes) * POINT_BYTES);

@@ -152,9 +152,12 @@ function addUp(scalars: readonly bigint[], addends: readonly Addend[]): boolean 
 /** @param elements how many there are @throws AlthingError `crypto.bad_length`, `crypto.bad_value` */
 export function requireScalars(scalars: readonly bigint[], elements: number): void {
 	if (scalars.length !== elements)
-		throw new AlthingError("crypto.bad_length", `${scalars.length} scalars do not fit ${elements} elements.`);
+		throw new AlthingError(
+			"crypto.bad_length",
+			`The number of scalars (${scalars.length}) differs from the number of elements (${elements}).`,
+		);
 	if (scalars.every((scalar) => scalar >= 0n && scalar < ORDER)) return;
-	throw new AlthingError("crypto.bad_value", "A scalar is from 0 and below the group's order.");
+	throw new AlthingError("crypto.bad_value", "A scalar must be non-negative and below the group order.");
 }
 
 /** Digits of scalars with so many bits: one place more than bits fill, for the last carry. */

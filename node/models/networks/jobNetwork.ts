@@ -123,7 +123,7 @@ export class JobNetwork implements JobModel {
 		const { jobId, spec } = this.#source;
 		throw new AlthingError(
 			"model.clustered",
-			`Job ${jobId} trains ${clustersOf(spec.personalization)} common models: ask for the one that fits this organization's records with --personal.`,
+			`Job ${jobId} trains ${clustersOf(spec.personalization)} global models. Use --personal to get the one that fits this organization's records.`,
 			{ job: jobId },
 		);
 	}
@@ -156,8 +156,8 @@ export class JobNetwork implements JobModel {
 		throw noPersonalModel(
 			this.#source.jobId,
 			this.#source.spec.personalization === undefined
-				? "its file asks for none (personalization.method)"
-				: "it has not got that far: no round with this organization's part in it is finished, or with fine_tuning the job is not",
+				? "the job file does not set personalization.method"
+				: "this organization has not completed a round yet, or the job uses fine_tuning and has not finished",
 		);
 	}
 

@@ -74,11 +74,11 @@ export function personalCardFacts(
 								: { "own held-out mean error of the common model": evaluation.common.error }),
 					},
 		limits: [
-			`This is one organization's own model (personalization.method ${personalization?.method}). It belongs to the organization that wrote this card, was sent to nobody, and its figures were computed without noise on that organization's records.`,
+			`This is one organization's personal model (personalization.method ${personalization?.method}). It belongs to the organization that wrote this card and was not sent to anyone. Its metrics were computed on that organization's records without noise.`,
 			...(isCommon || privacy.mechanism === "none"
 				? []
 				: [
-						"The job's epsilon does not cover it: keep it where the records are, or treat passing it on as passing on what was learned from them.",
+						"The job's epsilon does not cover this model. Store it with the records, and treat sharing it as sharing what was learned from them.",
 					]),
 			...facts.limits,
 		],
@@ -86,10 +86,10 @@ export function personalCardFacts(
 }
 
 function personalItem(isCommon: boolean): Parameters<typeof withExactItem>[1] {
-	const what = isCommon ? "which of the common models this organization chose" : "this personal model";
+	const what = isCommon ? "which of the global models this organization chose" : "this personal model";
 	return {
 		id: "personal_model",
-		what: `${what}, and any figures on this card`,
+		what: `${what}, and any metrics on this card`,
 		to: "anyone who is given these files",
 	};
 }
@@ -98,11 +98,11 @@ function personalItem(isCommon: boolean): Parameters<typeof withExactItem>[1] {
 export function globalModelLimits({ personalization }: ResolvedJobSpec): string[] {
 	if (personalization?.method === "clustered")
 		return [
-			`One of ${personalization.clusters} common models, of which every organization uses the one that fits its records; \`--personal\` exports the one chosen here.`,
+			`This is one of ${personalization.clusters} global models. Each organization uses the one that fits its records; \`--personal\` exports this organization's choice.`,
 		];
 	return keepsOwnLayers(personalization)
 		? [
-				"Some layers stayed at the organizations: in this common model they are as they were before training. It is of use only with layers of one's own; `--personal` exports the whole model.",
+				"Some layers stayed local to each organization and are untrained in this global model. It is useful only together with an organization's own layers; `--personal` exports the complete model.",
 			]
 		: [];
 }

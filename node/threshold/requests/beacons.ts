@@ -92,14 +92,18 @@ export class KeyBeacons implements JobBeacons {
 			use.kind === "value" &&
 			equalBytes(use.name, beaconName(this.#options.federationId, occasion));
 		if (!isNamed)
-			return { kind: "refuse", code: "threshold.unknown_use", reason: "this is no beacon of a job" };
+			return {
+				kind: "refuse",
+				code: "threshold.unknown_use",
+				reason: "the requested value is not a job's beacon",
+			};
 		return { kind: this.#options.isDue(occasion) ? "allow" : "later" };
 	}
 
 	#require(key: Uint8Array): void {
 		const keyset = this.#options.key()?.keyset;
 		if (keyset !== undefined && equalBytes(publicKey(keyset, "beacon"), key)) return;
-		const message = "The federation has another key than the one that was to give this beacon.";
+		const message = "The federation's key has been replaced since this beacon was scheduled.";
 		throw new AlthingError("keys.other_key", message);
 	}
 }

@@ -93,7 +93,7 @@ export class KeyUses implements OpeningService {
 			onSigned: (statement, signature) => signatures.keep(statement, signature),
 			onAsked: (request) => openings.announce(request),
 			onWithdrawn: (asker, id) => {
-				const message = `${this.#organizationOf(asker)} needs nobody's agreement any more to open what it asked for`;
+				const message = `${this.#organizationOf(asker)} no longer needs approval for its decryption request`;
 				publish({ type: "opening.withdrawn", data: { message, asker, id } });
 			},
 			onFault: (fault) => publish({ type: "keys.fault", data: { ...fault } }),
@@ -170,7 +170,7 @@ export class KeyUses implements OpeningService {
 		if (this.#opened !== undefined) return this.#opened;
 		throw new AlthingError(
 			"federation.none",
-			"this node is no member of a federation, and only a federation has a key",
+			"this node is not a member of a federation, so it has no threshold key",
 		);
 	}
 }

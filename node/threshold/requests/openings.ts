@@ -84,12 +84,13 @@ export class Openings {
 		const key = this.#options.key();
 		if (key === undefined) throw noKey();
 		if (description.federationId !== this.#options.federationId) {
-			const message = "This file was sealed to another federation: its members alone can open it.";
+			const message =
+				"This file was encrypted to another federation. Only that federation's members can decrypt it.";
 			throw new AlthingError("seal.other_federation", message, { federation: description.federationId });
 		}
 		if (description.key !== toHex(publicKey(key.keyset, "sealing"))) {
 			const message =
-				"This file was sealed to an earlier key of this federation, which its charter has replaced: nobody can open it any more.";
+				"This file was encrypted to an earlier key of this federation. The charter has replaced that key, so the file cannot be decrypted.";
 			throw new AlthingError("seal.other_key", message, { key: description.key });
 		}
 		const id = toHex(useIdOf(use));
@@ -105,7 +106,7 @@ export class Openings {
 		const view = this.#viewOf(id, false);
 		const own = this.#own.get(id);
 		this.#own.delete(id);
-		own?.stop.abort(new AlthingError("opening.withdrawn", "The request to open was withdrawn."));
+		own?.stop.abort(new AlthingError("opening.withdrawn", "The decryption request was withdrawn."));
 		own?.key?.fill(0);
 		return view;
 	}
@@ -137,7 +138,7 @@ export class Openings {
 	async judge(held: HeldRequest): Promise<Verdict> {
 		const { asker, id, use } = held;
 		if (use.kind !== "opening")
-			return { kind: "refuse", code: "threshold.unknown_use", reason: "this is nothing to open" };
+			return { kind: "refuse", code: "threshold.unknown_use", reason: "this is not a decryption request" };
 		try {
 			readDescription(use.description);
 		} catch (error) {
@@ -157,7 +158,7 @@ export class Openings {
 	announce(held: HeldRequest): void {
 		const request = this.#requestOf(held);
 		const files = request.files.map(({ name }) => name).join(", ");
-		const message = `${request.organization} asks to open ${files}: \`althing opening approve ${requestIdOf(held).slice(0, 12)}\``;
+		const message = `${request.organization} asks to decrypt ${files}: \`althing opening approve ${requestIdOf(held).slice(0, 12)}\``;
 		this.#options.publish({ type: "opening.asked", data: { message, ...request } });
 	}
 
@@ -193,10 +194,10 @@ export class Openings {
 		const files = view.files.map(({ name }) => name).join(", ");
 		const message =
 			view.state === "waiting"
-				? `${view.agreed.length} of ${view.needed} organizations agree to open ${files}`
+				? `${view.agreed.length} of ${view.needed} organizations agree to decrypt ${files}`
 				: view.state === "open"
-					? `${view.agreed.length} organizations have opened ${files}`
-					: `${files} is not opened: ${view.reason}`;
+					? `${view.agreed.length} organizations have decrypted ${files}`
+					: `${files} was not decrypted: ${view.reason}`;
 		this.#options.publish({ type: "opening.progress", data: { message, ...view } });
 	}
 
@@ -223,7 +224,7 @@ export class Openings {
 	#found(ids: readonly string[], prefix: string): string {
 		const [found, another] = ids.filter((id) => id.startsWith(prefix));
 		if (found !== undefined && another === undefined) return found;
-		const why = found === undefined ? "no request to open" : "several requests to open";
+		const why = found === undefined ? "no decryption request" : "several decryption requests";
 		throw new AlthingError(
 			"opening.not_found",
 			`${why[0]?.toUpperCase()}${why.slice(1)} begin${found === undefined ? "s" : ""} with ${prefix}; \`althing opening ls\` lists them.`,

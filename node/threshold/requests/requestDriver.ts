@@ -58,7 +58,7 @@ export class RequestDriver {
 		this.#options = options;
 		this.#machine = new KeyRequests({ self, random: randomBytes });
 		this.#driver = new MachineDriver(this.#machine, {
-			persist: () => Promise.reject(new Error("key requests promise nothing")),
+			persist: () => Promise.reject(new Error("key requests have no write-ahead records")),
 			send: (to, message) =>
 				network.send(to, CHANNEL, { body: encodeKeyRequestMessage(message) }, { unhurried: true }),
 			execute: () => Promise.reject(new Error("key requests have no work")),
@@ -196,7 +196,7 @@ export class RequestDriver {
 				const { id, refused, needed } = output.progress;
 				const [first] = refused;
 				const why = first === undefined ? "" : `: ${first.reason}`;
-				const message = `Too many holders of the federation's key refuse or fail, ${needed} are needed${why}`;
+				const message = `Too many holders of the federation's key refused or failed (${needed} are needed)${why}`;
 				this.#end(id)?.done.reject(new AlthingError("threshold.refused", message, { refused }));
 				return;
 			}
@@ -209,6 +209,6 @@ export class RequestDriver {
 export function noKey(): AlthingError {
 	return new AlthingError(
 		"keys.none",
-		"The federation has no key yet: it is made when the charter has enough members, with most of them online.",
+		"The federation has no key yet. The key is generated once the charter has enough members and most of them are online.",
 	);
 }

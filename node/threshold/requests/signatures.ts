@@ -112,18 +112,21 @@ export class FederationSignatures {
 
 	/** This organization signs what it knows to be so itself. */
 	async judge({ asker, id, use }: HeldRequest): Promise<Verdict> {
-		if (use.kind !== "signature") return refusal("threshold.unknown_use", "this is not to be signed");
+		if (use.kind !== "signature") return refusal("threshold.unknown_use", "this is not a signature request");
 		const statement = new TextDecoder().decode(use.statement);
 		const subject = subjectOf(statement);
 		if (subject === undefined)
 			return refusal(
 				"threshold.unknown_statement",
-				"we sign versions of the charter and released models alone",
+				"this node signs only charter versions and released models",
 			);
 		const own = await this.#statementOf(subject);
 		if (own === undefined) return { kind: "later" };
 		if (own !== statement)
-			return refusal("threshold.other_statement", `what we know of ${nameOf(subject)} is something else`);
+			return refusal(
+				"threshold.other_statement",
+				`the statement differs from this node's record of ${nameOf(subject)}`,
+			);
 		const known = await this.of(subject);
 		if (known?.statement === statement) {
 			this.#driver?.tell([asker], use.statement, fromHex(known.signature));
@@ -217,7 +220,7 @@ export class FederationSignatures {
 			this.#driver.tell(members, statement, signature);
 		} catch (error) {
 			if (this.#stopping.signal.aborted) return;
-			log.debug({ err: error, subject: key }, "the federation did not sign yet");
+			log.debug({ err: error, subject: key }, "the federation has not signed yet");
 			missing.pauseMs = Math.min(LONGEST_PAUSE_MS, 2 * missing.pauseMs);
 			missing.dueMs = nowMs() + missing.pauseMs;
 		} finally {

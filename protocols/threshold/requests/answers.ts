@@ -73,7 +73,7 @@ export function wrongAnswer(
 	return {
 		peer: holder,
 		code: "threshold.wrong_share",
-		message: `A holder of the federation's key signed a part of ${NAMES[use.kind]} that its share of the key does not give.`,
+		message: `A holder of the federation's key signed an invalid share of ${NAMES[use.kind]}.`,
 		proof: true,
 		evidence: [encodeCanonical({ use, commitments: [...commitments], answer, signature } as never)],
 	};
@@ -96,7 +96,7 @@ export function provesWrongAnswer(keyset: Keyset, holder: PeerId, evidence: Uint
 
 const NAMES: Readonly<Record<KeyUse["kind"], string>> = {
 	signature: "a signature",
-	opening: "an opening",
+	opening: "a decryption",
 	value: "a value",
 };
 

@@ -176,7 +176,7 @@ export class Holder {
 
 	#multiplied(held: Held, keyset: Keyset, share: KeyShare): KeyRequestMessage {
 		const { use } = held;
-		if (use.kind === "signature") throw new TypeError("a signature is no multiple of an element");
+		if (use.kind === "signature") throw new TypeError("a signature request has no element share");
 		const { value, proof } =
 			use.kind === "opening"
 				? openingShare(keyset, use.description, use.capsule, share)

@@ -198,7 +198,7 @@ export class KeyRequests {
 		if (key === undefined) return;
 		const signer = peerIdFromPublicKey(publicKey(key.keyset, "signing"));
 		if (!verifySignature(signer, statement, signature)) {
-			const message = "A member told of a signature of the federation that is none.";
+			const message = "A member sent an invalid federation signature.";
 			out.fault({ peer: from, code: "threshold.bad_signature", message, proof: false });
 			return;
 		}

@@ -132,7 +132,8 @@ export class Request {
 		if (this.use.kind !== "signature" || attempt !== this.#attempt || this.#commitments.has(from)) return;
 		if (this.#wrong.has(from) || this.#keyset.holders[commitment.index - 1] !== from) return;
 		if (!isNonceCommitment(commitment)) {
-			const message = "A commitment of a holder of the federation's key is no element of its group.";
+			const message =
+				"A holder of the federation's key sent a nonce commitment that is not a valid group element.";
 			out.fault({ peer: from, code: "threshold.malformed", message, proof: false });
 			return;
 		}

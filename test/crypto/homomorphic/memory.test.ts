@@ -35,7 +35,7 @@ async function products(): Promise<void> {
 	const other = await MatrixOwner.create(128, owner.publicKey);
 	const encrypted = owner.encrypt(vector);
 	owner.open(other.multiply([encrypted], [matrix], layout).replies, layout);
-	expect(() => other.multiply([cut(encrypted)], [matrix], layout)).toThrow("refuses");
+	expect(() => other.multiply([cut(encrypted)], [matrix], layout)).toThrow("library rejected");
 	owner.free();
 	other.free();
 }
@@ -47,8 +47,8 @@ async function sums(): Promise<void> {
 	const encrypted = key.encrypt(BigUint64Array.of(1n));
 	const sum = key.sum([encrypted]);
 	await openSum(128, sum, [part.decryptPart(sum)]);
-	await expect(openSum(128, sum, [])).rejects.toThrow("does not decrypt");
-	expect(() => key.sum([{ ...encrypted, content: cut(encrypted.content) }])).toThrow("refuses");
+	await expect(openSum(128, sum, [])).rejects.toThrow("cannot be decrypted");
+	expect(() => key.sum([{ ...encrypted, content: cut(encrypted.content) }])).toThrow("library rejected");
 	part.free();
 	key.free();
 }

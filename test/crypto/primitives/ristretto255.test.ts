@@ -48,7 +48,7 @@ describe("ristretto255", () => {
 	it("refuses bytes that are no element, and the neutral one from others", () => {
 		for (const bad of BAD_ELEMENTS) {
 			expect(isElement(fromHex(bad))).toBe(false);
-			expect(() => multiply(scalarOf(2), fromHex(bad))).toThrow("no group element");
+			expect(() => multiply(scalarOf(2), fromHex(bad))).toThrow("not a valid group element");
 		}
 		expect(isElement(IDENTITY)).toBe(false);
 		expect(isElement(new Uint8Array(ELEMENT_BYTES - 1))).toBe(false);

@@ -30,7 +30,7 @@ describe("range proofs", () => {
 		for (const value of [2n ** 8n, 2n ** 64n, -1n]) {
 			const { openings, commitments } = committed([3n, value]);
 			expect(() => proveRange({ transcript: transcript(), bits: 8, openings, commitments })).toThrow(
-				"does not hold",
+				"does not satisfy the relation",
 			);
 		}
 	});

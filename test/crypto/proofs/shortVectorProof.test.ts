@@ -65,7 +65,7 @@ describe("the proof that a masked vector is short", () => {
 		expect(proof.length).toBe(SHORT_VECTOR_PROOF_BYTES);
 		expect(verified(statement, proof)).toBe(true);
 		const long = masked([...AT_LIMIT.slice(0, 15), 1]);
-		expect(() => proveShortVector(long.statement, long.opening)).toThrow("long vector");
+		expect(() => proveShortVector(long.statement, long.opening)).toThrow("exceeds the norm bound");
 	});
 
 	const { statement, opening } = masked(AT_LIMIT);

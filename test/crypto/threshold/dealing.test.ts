@@ -91,7 +91,7 @@ describe("a polynomial's value", () => {
 			(weight, i) => integerOf(weight) * integerOf(evaluate(polynomial, indices[i] as number)),
 		);
 		expect(values.reduce((a, b) => a + b) % ORDER).toBe(1n + 2n * 5n + 3n * 25n);
-		expect(() => weightsAt(0, [1, 2, 1])).toThrow(/twice/);
+		expect(() => weightsAt(0, [1, 2, 1])).toThrow(/must be distinct/);
 	});
 });
 

@@ -56,7 +56,7 @@ describe("an element of a peer", () => {
 		["that is not canonical", fromHex(`ee${"ff".repeat(30)}7f`)],
 		["that is too short", sound.toBytes().subarray(1)],
 	])("is refused for signing: one %s", (_, bytes) => {
-		expect(() => GROUPS.signing.decode(bytes)).toThrow(/no element/);
+		expect(() => GROUPS.signing.decode(bytes)).toThrow(/not a valid group element/);
 	});
 
 	it.each([
@@ -64,7 +64,7 @@ describe("an element of a peer", () => {
 		["that is negative", fromHex(`01${"00".repeat(31)}`)],
 		["that is not canonical", fromHex(`f3${"ff".repeat(30)}7f`)],
 	])("is refused for sealing and beacon: one %s", (_, bytes) => {
-		expect(() => GROUPS.sealing.decode(bytes)).toThrow(/no element/);
+		expect(() => GROUPS.sealing.decode(bytes)).toThrow(/not a valid group element/);
 	});
 
 	it("is never a zero secret times the generator", () => {

@@ -373,8 +373,8 @@ describe("the card", () => {
 			"| Rounds | 2 of 20 |",
 			"growers (5 members)",
 			"| one record added or removed | 0.2000 | 1.00e-5 |",
-			"noise in shares",
-			"a person with several records",
+			"add the noise jointly",
+			"A person with several records",
 			"column 2 clamped to \\[-5, 5\\], scaled to \\[-1, 1\\]",
 			"black, white, red",
 		]) {
@@ -387,7 +387,7 @@ describe("the card", () => {
 		const { card } = await models.show({ job: jobId });
 		expect(card).toContain("## Privacy spent\n\nNone.");
 		expect(card).toContain("may reveal records");
-		expect(card).toContain("carry no noise");
+		expect(card).toContain("contain no noise");
 		expect(card).toMatch(/## What the training revealed\n[^#]*global model.*exact, no differential privacy/);
 		expect(card).not.toContain("stated epsilon");
 	});
@@ -405,16 +405,16 @@ describe("the organization's own model", () => {
 		common: { loss: 0.5, accuracy: 0.75 },
 	};
 
-	test("is exported and predicts by itself, and its card says that epsilon does not cover it", async () => {
+	test("is exported and predicts by itself, and its card says that epsilon does not cover this model", async () => {
 		const parameters = parametersOf(classes, 9);
 		kept = encodeLocalState({ parameters, evaluation });
 		await finish(0, { spec: ditto });
 		const { id, personal, card } = await models.show({ job: jobId });
 		expect(personal).toEqual({ id: `${id}-personal`, ...evaluation });
-		expect(card).not.toContain("own model");
+		expect(card).not.toContain("one organization's personal model");
 		const [file, , text] = await models.artifacts({ model: `${id}-personal`, format: "safetensors" });
 		expect(importSafetensors(file!.bytes).parameters).toEqual(parameters);
-		expect(new TextDecoder().decode(text!.bytes)).toContain("epsilon does not cover it");
+		expect(new TextDecoder().decode(text!.bytes)).toContain("epsilon does not cover this model");
 		const [common] = await models.artifacts({ model: id, format: "safetensors" });
 		expect(importSafetensors(common!.bytes).parameters).toEqual(parametersOf(classes, 0));
 		const rows = [[5, 0]];
@@ -475,7 +475,7 @@ describe("the organization's own model", () => {
 		await finish(0);
 		expect(await refusal(models.artifacts({ model: `${jobId}-personal`, format: "onnx" }))).toMatchObject({
 			code: "model.no_personal",
-			message: expect.stringContaining("asks for none"),
+			message: expect.stringContaining("does not set personalization.method"),
 		});
 		await finish(1, { spec: ditto });
 		expect(await refusal(models.predict({ job: jobId, rows: [[1, 1]], personal: true }))).toMatchObject({

@@ -36,7 +36,7 @@ it.each([
 		"it is being made",
 		status([], { key: null, making: { epoch: 1, newKey: true, threshold: 2 } }),
 		["warning"],
-		/not made/,
+		/not been generated/,
 	],
 	[
 		"a refresh is pending",

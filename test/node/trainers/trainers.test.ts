@@ -303,7 +303,7 @@ describe("an organization's trainers", () => {
 		await expect(contribute(jobOf())).rejects.toMatchObject({ code: "trainer.other_base" });
 		const other = { ...facts, layout: [["v", [3]]] };
 		await attachments.attach("ward", { facts: other, arrays: arrays() });
-		await expect(contribute(jobOf())).rejects.toThrow("exchanges w [3] where the trainer here has v [3]");
+		await expect(contribute(jobOf())).rejects.toThrow("exchanges w [3], but this node's trainer has v [3]");
 		await attachments.attach("ward", { facts, arrays: arrays() });
 		await expect(contribute(jobOf(), dataset(new Uint32Array(8)))).rejects.toMatchObject({
 			code: "data.changed",
@@ -314,7 +314,7 @@ describe("an organization's trainers", () => {
 		await expect(contribute(byLayer)).rejects.toMatchObject({ code: "trainer.no_layers" });
 		const unclipped = "it has batch normalization";
 		await attachments.attach("ward", { facts: { ...facts, unclipped }, arrays: arrays() });
-		await expect(contribute(jobOf())).rejects.toThrow(/one by one: it has batch normalization/);
+		await expect(contribute(jobOf())).rejects.toThrow(/per-record clipping: it has batch normalization/);
 	});
 });
 
@@ -323,7 +323,7 @@ it("a job is refused for which a trainer has not got what it takes", () => {
 	const rootRecords = [{ features: [], label: "home" }];
 	const scored = { mode: "clear", rule: "trust_score", rootRecords };
 	expect(refusalOfTrainer({ ...jobOf(), spec: { robustness: scored as never } })).toMatch(/trust scores/);
-	expect(refusalOfTrainer({ ...jobOf(), plan: { model: {} as never } })).toMatch(/model.kind trainer/);
+	expect(refusalOfTrainer({ ...jobOf(), plan: { model: {} as never } })).toMatch(/model.kind to trainer/);
 });
 
 it("held records are dealt by their hashes alone: one record more moves no other", () => {

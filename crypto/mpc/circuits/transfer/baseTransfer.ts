@@ -90,6 +90,6 @@ function elementIn(bytes: Uint8Array): Element {
 function noElement(): AlthingError {
 	return new AlthingError(
 		"circuits.wrong_transfer",
-		"An oblivious transfer has bytes that are no group element.",
+		"An oblivious transfer message contains an invalid group element.",
 	);
 }

@@ -146,6 +146,6 @@ const NONCE = new Uint8Array(12);
 function inconsistent(): AlthingError {
 	return new AlthingError(
 		"circuits.wrong_transfer",
-		"An oblivious transfer does not hold together: its receiver did not choose the same bits throughout.",
+		"An oblivious transfer failed its consistency check: the receiver did not use the same choice bits in every column.",
 	);
 }

@@ -23,10 +23,10 @@ describe("oblivious transfer of keys", () => {
 
 	it("refuses bytes that are no group elements, the neutral one, and answers that are cut short", () => {
 		const offer = new KeyOffer();
-		expect(() => chooseKeys(context, new Uint8Array(32), bits(1))).toThrow(/no group element/);
-		expect(() => offer.pairs(context, new Uint8Array(32).fill(255), 1)).toThrow(/no group element/);
+		expect(() => chooseKeys(context, new Uint8Array(32), bits(1))).toThrow(/invalid group element/);
+		expect(() => offer.pairs(context, new Uint8Array(32).fill(255), 1)).toThrow(/invalid group element/);
 		const { answer } = chooseKeys(context, offer.message, bits(2));
-		expect(() => offer.pairs(context, answer.subarray(1), 2)).toThrow(/no group element/);
+		expect(() => offer.pairs(context, answer.subarray(1), 2)).toThrow(/invalid group element/);
 	});
 });
 
@@ -55,7 +55,7 @@ describe("labels by oblivious transfer", () => {
 		const sum = message.slice();
 		sum[sum.length - 1]! ^= 1;
 		for (const wrong of [column, sum, message.subarray(4)])
-			expect(() => sendLabels(context, difference, keys, wrong, 100)).toThrow(/does not hold together/);
+			expect(() => sendLabels(context, difference, keys, wrong, 100)).toThrow(/consistency check/);
 	});
 
 	it.each([

@@ -115,9 +115,9 @@ describe("dealt sharing", () => {
 
 	test("refuses what was not dealt, what is of another length, and a corrupt majority", () => {
 		const all = sharings(FIELDS.p61, 3, 1);
-		expect(() => all[0]!.random(1)).toThrow(/1 random elements are needed and 0 are left/);
+		expect(() => all[0]!.random(1)).toThrow(/1 random elements are needed, but only 0 of/);
 		const sent = all.map((sharing) => sharing.deal(10)[0]!);
 		expect(() => all[0]!.accept([sent[0]!, sent[1]!, sent[2]!.subarray(1)])).toThrow(/elements/);
-		expect(() => sharings(FIELDS.p61, 4, 2)).toThrow(/fewer than half/);
+		expect(() => sharings(FIELDS.p61, 4, 2)).toThrow(/Fewer than half/);
 	});
 });

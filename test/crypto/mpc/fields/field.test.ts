@@ -130,7 +130,7 @@ describe("the fields of computing on shares", () => {
 			}),
 		);
 		expect(() => FIELDS.p61.share(FIELDS.p61.random(1), 3, 3)).toThrow(/4 shares/);
-		expect(() => FIELDS.p61.weightsAt(0, [1, 2, 1])).toThrow(/twice/);
+		expect(() => FIELDS.p61.weightsAt(0, [1, 2, 1])).toThrow(/must be distinct/);
 	});
 
 	test("give a polynomial's value anywhere", () => {
@@ -192,7 +192,7 @@ describe("the fields of computing on shares", () => {
 			expect(of.toIntegers(elements)).toEqual([...numbers].map((value) => BigInt(value * 2 ** 16)));
 			expect([...of.toFloat64(elements, 2 ** 16)]).toEqual([...numbers]);
 			for (const bad of [Number.NaN, Number.POSITIVE_INFINITY, 2 ** 50])
-				expect(() => of.fromFloat64(Float64Array.of(1, bad), 2 ** 16)).toThrow(/has to be below/);
+				expect(() => of.fromFloat64(Float64Array.of(1, bad), 2 ** 16)).toThrow(/must be below/);
 		}
 		const large = FIELDS.p127.fromIntegers([2n ** 100n, -(2n ** 100n)]);
 		expect([...FIELDS.p127.toFloat64(large, 1)]).toEqual([2 ** 100, -(2 ** 100)]);
@@ -219,7 +219,7 @@ describe("the fields of computing on shares", () => {
 				);
 			}),
 		);
-		expect(() => FIELDS.p61.shiftRight(FIELDS.p61.random(1), 64)).toThrow(/not shifted by 64/);
+		expect(() => FIELDS.p61.shiftRight(FIELDS.p61.random(1), 64)).toThrow(/cannot be shifted by 64/);
 		expect(() => FIELDS.p61.splitBits(FIELDS.p61.random(1), 60, 5)).toThrow(/no bits 60 to 64/);
 	});
 
@@ -233,13 +233,13 @@ describe("the fields of computing on shares", () => {
 			expect(new Set(signs).size).toBe(2);
 			// -1 is no square where p is 3 modulo 4.
 			for (const bad of [0, -1, -4])
-				expect(() => of.inverseRoots(of.fromIntegers([4, bad]))).toThrow(/no square/);
+				expect(() => of.inverseRoots(of.fromIntegers([4, bad]))).toThrow(/not a square/);
 		}
 	});
 
 	test("refuse vectors of different lengths, and the inverse of zero", () => {
 		const { p61 } = FIELDS;
-		expect(() => p61.add(p61.random(2), p61.random(3))).toThrow(/has 3 elements of p61 where 2 belong/);
+		expect(() => p61.add(p61.random(2), p61.random(3))).toThrow(/has 3 elements of p61, but 2 were expected/);
 		expect(() => p61.combine([], [])).toThrow(/no vectors/);
 		expect(() => p61.invert(p61.modulus)).toThrow(/no inverse/);
 	});

@@ -88,7 +88,7 @@ describe("the keys of sets of parties", () => {
 		expect(() => agreeOnKeys(own, seed, received.slice(0, 2), CONTEXT)).toThrow(/Party 2 contributed 0/);
 		expect(setsWith(0, { parties: 16, threshold: 7 })).toHaveLength(6435);
 		expect(() => setsWith(0, { parties: 17, threshold: 8 })).toThrow(/24310 keys/);
-		expect(() => setsWith(0, { parties: 4, threshold: 2 })).toThrow(/fewer than half/);
+		expect(() => setsWith(0, { parties: 4, threshold: 2 })).toThrow(/Fewer than half/);
 	});
 });
 
@@ -165,7 +165,7 @@ describe("pseudorandom sharing", () => {
 			{ numRuns: 30 },
 		);
 		expect(() => sharings(FIELDS.p61, 3, 1)[0]!.integers(1, 30)).toThrow(
-			/no room to hide integers of 30 bits/,
+			/too small to mask 30-bit integers/,
 		);
 	});
 
@@ -202,7 +202,7 @@ describe("pseudorandom sharing", () => {
 			}),
 			{ numRuns: 30 },
 		);
-		expect(() => sharings(FIELDS.p61, 3, 1)[0]!.truncation(1, 64, 16)).toThrow(/no room to divide/);
+		expect(() => sharings(FIELDS.p61, 3, 1)[0]!.truncation(1, 64, 16)).toThrow(/too small to divide/);
 	});
 
 	test("opens products by summands, one of each of the first parties", () => {
@@ -217,7 +217,7 @@ describe("pseudorandom sharing", () => {
 				expect(summands.reduce((sum, summand) => of.add(sum, summand))).toEqual(of.multiply(a, b));
 				if (threshold > 0) expect(new Set(summands.map((summand) => summand[0])).size).toBe(summands.length);
 				for (const sharing of all.slice(summands.length))
-					expect(() => sharing.summands(a)).toThrow(/other parties than this one/);
+					expect(() => sharing.summands(a)).toThrow(/not one of the parties that open/);
 			}),
 			{ numRuns: sampleSize(30) },
 		);

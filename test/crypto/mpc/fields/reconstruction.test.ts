@@ -42,7 +42,7 @@ describe("opening shares", () => {
 			return share;
 		});
 		expect(reconstruct(FIELDS.p127, shares, 3)).toBeUndefined();
-		expect(() => reconstruct(FIELDS.p127, shares, 10)).toThrow(/10 shares do not open/);
+		expect(() => reconstruct(FIELDS.p127, shares, 10)).toThrow(/10 shares cannot reconstruct/);
 	});
 
 	test("finds 25 liars among a hundred parties at once", () => {

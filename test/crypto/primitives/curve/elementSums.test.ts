@@ -60,9 +60,9 @@ describe("sums of multiples", () => {
 
 	it("refuse scalars that are none, and lists that do not fit", () => {
 		const [first] = addends as [Addend];
-		expect(() => sumOfMultiples([ORDER], [first])).toThrow("below the group's order");
-		expect(() => sumOfMultiples([-1n], [first])).toThrow("below the group's order");
-		expect(() => sumOfMultiples([1n], [])).toThrow("do not fit");
+		expect(() => sumOfMultiples([ORDER], [first])).toThrow("below the group order");
+		expect(() => sumOfMultiples([-1n], [first])).toThrow("below the group order");
+		expect(() => sumOfMultiples([1n], [])).toThrow("differs from the number of elements");
 	});
 
 	it("take the same bytes for elements as libsodium", () => {
