@@ -1,9 +1,9 @@
 /**
- * The base of every error Althing throws on purpose.
+ * The base class of every error that Althing throws deliberately.
  *
- * An error carries a stable `code` (dotted, `area.reason`), a sentence that says what is
- * wrong, where, and what to do, and plain `facts` that survive a thread or process
- * boundary. Secrets never go into `message` or `facts`.
+ * An error has a stable dotted `code` (`area.reason`), a message that says what is wrong and what to do, and
+ * plain `facts` that can cross a thread or process boundary. `message` and `facts` must never contain
+ * secrets.
  */
 export class AlthingError<Code extends string = string> extends Error {
 	override readonly name: string = "AlthingError";

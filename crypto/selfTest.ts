@@ -1,4 +1,7 @@
-/** Known-answer tests for a running node: its OpenSSL and its processor are not those that the release was tested on. */
+/**
+ * Known-answer tests that a node runs on its own machine, whose OpenSSL and processor may differ from those
+ * that the release was tested on.
+ */
 
 import { fromHex, toHex } from "./encoding/cbor.ts";
 import { hasCode } from "./error.ts";

@@ -1,4 +1,4 @@
-/** Long byte strings in consecutive parts, so that a vector need not be copied to put something before or after it. */
+/** Long byte strings held as consecutive parts, so that adding a prefix or suffix does not copy a vector. */
 export type ByteParts = Uint8Array | readonly Uint8Array[];
 
 export function partsOf(bytes: ByteParts): readonly Uint8Array[] {

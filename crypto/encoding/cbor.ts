@@ -1,6 +1,6 @@
 /**
- * Canonical CBOR (RFC 8949 section 4.2.1, keys sorted by their encoded bytes): one value,
- * one byte string, so that hashes and signatures over encodings are unambiguous.
+ * Canonical CBOR (RFC 8949, section 4.2.1, with keys sorted by their encoded bytes). Each value has exactly
+ * one encoding, so hashes and signatures over encodings are unambiguous.
  */
 import { timingSafeEqual } from "node:crypto";
 import { AlthingError } from "../error.ts";

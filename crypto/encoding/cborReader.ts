@@ -1,7 +1,7 @@
 /**
- * Reads canonical CBOR in one pass, refusing every other form where it meets it, so that nothing has
- * to be encoded again to compare. What is canonical is what `encodeCanonical` writes: shortest
- * integers and floats, whole numbers as integers, text keys in the order of their encodings.
+ * A single-pass canonical CBOR decoder. It rejects non-canonical forms as it reads, so it never re-encodes to
+ * compare. The canonical form is the one `encodeCanonical` writes: shortest integers and floats, whole
+ * numbers as integers, and text keys sorted by their encodings.
  */
 const MAJOR = { unsigned: 0, negative: 1, bytes: 2, text: 3, array: 4, map: 5 } as const;
 /** Native decoding costs more than a short loop up to about here. */

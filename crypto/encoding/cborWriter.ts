@@ -1,6 +1,6 @@
 /**
- * Writes canonical CBOR in one pass: shortest integers and floats, whole numbers as integers, text keys in the order of
- * their encodings. `readCanonical` reads exactly what this writes.
+ * A single-pass canonical CBOR encoder: shortest integers and floats, whole numbers as integers, and text
+ * keys sorted by their encodings. `readCanonical` accepts exactly this output.
  */
 import { joined } from "./byteParts.ts";
 import type { Encodable } from "./cbor.ts";

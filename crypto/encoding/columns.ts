@@ -1,4 +1,7 @@
-/** Many byte strings of one length in one array: an array for each costs more than the work on it. */
+/**
+ * Fixed-length byte strings packed into one array. Allocating an array per string would cost more than
+ * processing it.
+ */
 import { AlthingError } from "../error.ts";
 
 /** Row i has `sizeBytes` bytes from `i strideBytes` on. */

@@ -1,4 +1,7 @@
-/** Integers below 2^256 and their 32 bytes, lowest first, as curves and their scalars are written. */
+/**
+ * Conversion between integers below 2^256 and the 32-byte little-endian encoding used for curve points and
+ * scalars.
+ */
 const words = new BigUint64Array(4);
 const bytes = new Uint8Array(words.buffer);
 

@@ -1,7 +1,7 @@
 /**
- * Gives the memory of a large array back at once; nothing may use the array any more. Left to the garbage collector,
- * each 64 MiB would have it go through the whole heap, and what is allocated next would be new pages of the system,
- * which cost more than filling them does.
+ * Frees a large array's memory immediately. The array must not be used afterward. Without this, every 64 MiB
+ * would trigger a full garbage collection, and later allocations would need fresh pages from the system,
+ * which cost more to obtain than to fill.
  */
 export function releaseMemory(array: Uint8Array | Uint32Array | BigUint64Array): void {
 	// Small buffers of Node share one array, which stays.

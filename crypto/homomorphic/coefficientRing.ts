@@ -1,8 +1,8 @@
 /**
- * BFV over whole numbers modulo 2^48 that are coefficients, not slots: one product of polynomials gives many inner
- * products. What it takes beyond the library's interface, which has neither the coefficients of a plaintext nor the
- * polynomials of a ciphertext, goes through the library's file format (serialization.h, plaintext.h, ciphertext.h): the
- * library's version is pinned, and a test checks the format.
+ * BFV with coefficient (not slot) encoding of integers modulo 2^48, in which one polynomial product yields
+ * many inner products. SEAL's interface exposes neither plaintext coefficients nor ciphertext polynomials, so
+ * this file reads and writes its serialization format (serialization.h, plaintext.h, ciphertext.h). The SEAL
+ * version is pinned, and a test checks the format.
  */
 import type { Ciphertext, Plaintext } from "node-seal";
 import { AlthingError } from "../error.ts";

@@ -1,12 +1,15 @@
 /**
- * A uniform polynomial a that several organizations have alike, and samples a x + y of it with small secrets x and y: what
- * public keys and ciphertexts are made of. Whoever sends a sample proves that it is one, and tells nothing of x and y.
+ * Ring-LWE samples a x + y over a common uniform polynomial a, with small secrets x and y, and zero-knowledge
+ * proofs that a sample is well formed. Public keys and ciphertexts consist of such samples.
  *
- * The proof is Schnorr's, for polynomials: w = a r + s for uniform r and s up to 2^26; a challenge c from the hash of all that,
- * which is a power of the variable or its negative; r + c x and s + c y, unless one of these is so large that it would tell
- * something (Lyubashevsky, Fiat-Shamir with Aborts, 2009). Who can answer two challenges for a sample b knows small x and y with
- * 2 b = a x + y (Benhamouda et al., Better Zero-Knowledge Proofs for Lattice Encryption, 2014): below 2^41. So what is made
- * of others' samples is to be taken twice.
+ * The proof is a Schnorr-style protocol with rejection sampling (Lyubashevsky, Fiat-Shamir with Aborts,
+ * 2009). The prover commits to w = a r + s for uniform r and s up to 2^26, and derives a challenge c, a
+ * signed monomial, by hashing. It responds with r + c x and s + c y, and restarts if a response is large
+ * enough to leak the secret.
+ *
+ * Two accepting responses for a sample b yield x and y below 2^41 with 2 b = a x + y (Benhamouda et al.,
+ * Better Zero-Knowledge Proofs for Lattice Encryption, 2014). Because of this slack, callers must double
+ * whatever they compute from other parties' samples.
  */
 import { createCipheriv } from "node:crypto";
 import type { Ciphertext, Evaluator, ParmsIdType } from "node-seal";

@@ -1,16 +1,18 @@
 /**
- * A matrix of one organization times a vector of another, which neither shows: the vector comes encrypted (BFV), the
- * product goes back encrypted and masked, and only who knows the mask learns it.
+ * Oblivious matrix-vector products between two parties. One party sends its vector encrypted with BFV. The
+ * other multiplies it by its matrix and returns the product encrypted and masked, so that recovering the
+ * product requires the mask.
  *
- * Vectors are coefficients of polynomials, so that one product of polynomials gives many inner products and no rotation is
- * needed (Cheetah, Huang et al. 2022, section 3). With b(x) = sum_i b_i x^i for n entries and
- * a(x) = sum_jk a_jk x^(jn + n-1-k), the coefficient of x^(jn + n-1) in a b is row j's inner product; everything else is
- * covered by the mask.
+ * Vectors are encoded as polynomial coefficients, so one polynomial product yields many inner products
+ * without rotations (Cheetah, Huang et al. 2022, section 3). With b(x) = sum_i b_i x^i for n entries and a(x)
+ * = sum_jk a_jk x^(jn + n-1-k), the coefficient of x^(jn + n-1) in a b is the inner product with row j. The
+ * mask covers all other coefficients too.
  *
- * Secure while both follow the protocol. What the reply shows of the matrix beside the product:
- * - every coefficient is masked, uniformly modulo 2^48: nothing;
- * - its second polynomial is covered by an encryption of zero: nothing to who cannot break the encryption;
- * - its noise, which who has the key can read, is flooded by 2^96 where that of the products is below 2^45.
+ * The protocol is secure against semi-honest parties only. A reply hides the matrix because:
+ * - every coefficient is masked uniformly modulo 2^48;
+ * - the second polynomial is rerandomized with an encryption of zero, which hides it computationally;
+ * - the noise, which the key holder can read, is below 2^45 for the products and is flooded with noise of
+ *   2^96.
  */
 import type { Ciphertext, Decryptor, Encryptor } from "node-seal";
 import { AlthingError } from "../error.ts";

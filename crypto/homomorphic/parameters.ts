@@ -1,4 +1,4 @@
-/** Sizes of homomorphic encryption by what they are to withstand. */
+/** Homomorphic encryption parameters for each security level. */
 import { AlthingError } from "../error.ts";
 
 /** Bits of work that the best known classical attack takes. */

@@ -1,6 +1,6 @@
 /**
- * Microsoft SEAL 4.1 in WebAssembly (node-seal), loaded by the first who needs it: one instance a thread, and in it one
- * context for each set of parameters, since making one takes a second.
+ * Lazy loading of Microsoft SEAL 4.1, compiled to WebAssembly (node-seal). Each thread has one instance,
+ * which caches a context per parameter set because creating one takes about a second.
  */
 import type { Ciphertext, MainModule, PublicKey, SEALContext } from "node-seal";
 import { equalBytes } from "../encoding/cbor.ts";

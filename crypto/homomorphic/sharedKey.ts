@@ -1,24 +1,27 @@
 /**
- * Sums under a key that nobody holds: each organization has a part of it, and the whole one, s = s_1 + .. + s_n, is never
- * anywhere (BFV; Mouchet et al., Multiparty Homomorphic Encryption from Ring-Learning-with-Errors, 2021).
+ * Sums under multiparty BFV (Mouchet et al., Multiparty Homomorphic Encryption from
+ * Ring-Learning-with-Errors, 2021). Each party holds an additive share of the secret key s = s_1 + .. + s_n,
+ * which is never assembled.
  *
  * ```
- * a                               uniform, from a value that all know
+ * a                               uniform, derived from a public seed
  * b = sum of b_i = a s_i + e_i    the public key is (b, a)
- * (b u + e + m, a u + e')         an organization's numbers; anybody adds these up: (c_0, c_1)
- * noise - c_1 s_i                 everybody's part of the decryption; c_0 and all of these are the sum of all m, and noise
+ * (b u + e + m, a u + e')         one party's ciphertext; all are summed to (c_0, c_1)
+ * noise - c_1 s_i                 one decryption share; c_0 plus all shares is the sum of all m, plus noise
  * ```
  *
- * All other organizations together learn nothing of what one encrypted but the sum, whatever they do, as long as they cannot
- * choose their b_i when they know its own. What it multiplies by its secret is c_1 alone, and everybody proves that its part
- * of that, and its b_i, are what they should be (commonFactor.ts). So a part of a decryption tells, beside the sum, noise that
- * depends on secrets: for 128 organizations below 2^63 but for a chance of 2^-60, even if half of them send the worst that
- * they can prove. Uniform noise of 121 bits drowns it: all coefficients together are within 2^-40 of what they would be for
- * other secrets. A wrong c_0 or a wrong part of a decryption makes a wrong sum, or none.
+ * Even a malicious coalition of all other parties learns only the sum, provided that it cannot choose its b_i
+ * after seeing the honest party's. A party multiplies only c_1 by its secret, and every party proves that its
+ * b_i and its contribution to c_1 are well formed (commonFactor.ts). Besides the sum, a decryption share
+ * therefore leaks only secret-dependent noise. For 128 parties, that noise is below 2^63 except with
+ * probability 2^-60, even if half of them send the worst values they can prove. Flooding with 121-bit uniform
+ * noise brings all coefficients jointly within statistical distance 2^-40 of those for any other secrets. A
+ * wrong c_0 or decryption share produces a wrong sum or a decryption failure.
  *
- * Each m is a vector of residues (residues.ts), so the plaintext of a sum depends on the totals alone.
+ * Each m is a vector of residues (residues.ts), so the plaintext of a sum depends only on the totals.
  *
- * That holds for sums of fresh ciphertexts: nothing else may be decrypted with this key, and no sum twice.
+ * This argument covers only sums of fresh ciphertexts. Never decrypt anything else with this key, and never
+ * decrypt a sum twice.
  */
 import type { Ciphertext, Evaluator, Plaintext } from "node-seal";
 import { AlthingError } from "../error.ts";

@@ -1,6 +1,7 @@
 /**
- * Starts the WebAssembly kernels that this repository holds as bytes (scripts/wasm.ts). A thread uses no kernel before
- * it has passed its self-test there: the processor and V8 of a node are not those that the release was tested on.
+ * Instantiates the WebAssembly kernels, which scripts/wasm.ts assembles into committed bytes. A kernel must
+ * pass its self-test on each thread before use, because a node's processor and V8 may differ from those that
+ * the release was tested on.
  */
 import { createHash } from "node:crypto";
 import { AlthingError } from "../error.ts";

@@ -1,4 +1,7 @@
-/** The AES-256-GCM of aead.ts for rows that each have a key of their own, such as one for each neighbour in a cohort. */
+/**
+ * Batched AES-256-GCM (aead.ts) for rows that each have their own key, such as one row per neighbor in a
+ * cohort.
+ */
 
 import { type Column, column, rowOf } from "../encoding/columns.ts";
 import { hasCode } from "../error.ts";

@@ -1,4 +1,7 @@
-/** What {@link seal} and {@link open} of aead.ts do, for bytes that are too large to be in memory twice: the same result. */
+/**
+ * Incremental versions of {@link seal} and {@link open} from aead.ts, for data too large to hold in memory
+ * twice. The output is identical.
+ */
 import { createCipheriv, createDecipheriv, createSecretKey } from "node:crypto";
 import { AlthingError } from "../error.ts";
 import { AEAD_TAG_BYTES } from "./aead.ts";

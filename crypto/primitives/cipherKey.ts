@@ -1,4 +1,4 @@
-/** Keys as node:crypto takes them fastest: a KeyObject is made and taken several times as fast as bytes are looked at. */
+/** Converts AES keys to KeyObjects, which node:crypto processes several times faster than raw bytes. */
 import { createSecretKey, type KeyObject } from "node:crypto";
 import { AlthingError } from "../error.ts";
 

@@ -1,4 +1,4 @@
-/** SHA-256 (FIPS 180-4), plain and over a list of fields that cannot be confused with another list. */
+/** SHA-256 (FIPS 180-4), both plain and over an injective, domain-separated encoding of a list of fields. */
 import { createHash, hash } from "node:crypto";
 import { type ByteParts, partsOf } from "../encoding/byteParts.ts";
 import { AlthingError } from "../error.ts";

@@ -1,7 +1,7 @@
 /**
- * Proofs that several leaves are in one Merkle tree (crypto/primitives/merkle.ts) at once: the hashes of the
- * largest subtrees without a known leaf, left to right. For an arc of neighbouring leaves these are
- * about 2 log2(size), however many leaves the arc has.
+ * Merkle multiproofs for the trees of merkle.ts. A proof lists the hashes of the maximal subtrees that
+ * contain no proven leaf, from left to right. For a contiguous range of any length, that is about 2
+ * log2(size) hashes.
  */
 import { equalBytes } from "../encoding/cbor.ts";
 import { type MerkleTree, nodeHash } from "./merkle.ts";

@@ -1,10 +1,10 @@
 /**
- * Sealing under a passphrase: Argon2id (RFC 9106, node:crypto) gives a key for AES-256-GCM.
+ * Passphrase-based encryption: Argon2id (RFC 9106, from node:crypto) derives an AES-256-GCM key.
  *
- * Format, version 1, integers big-endian: `ALTHSEAL` | version (1) | memory in KiB (4) |
- * passes (4) | lanes (1) | salt (16) | nonce (12) | ciphertext and tag | checksum (8).
- * The header is authenticated with the content. The checksum (first bytes of the SHA-256
- * of all before it) tells a damaged file from a wrong passphrase; it is public knowledge.
+ * Format version 1, with big-endian integers: `ALTHSEAL` | version (1) | memory in KiB (4) | passes (4) |
+ * lanes (1) | salt (16) | nonce (12) | ciphertext and tag | checksum (8). The header is authenticated as
+ * associated data. The checksum is a truncated, unkeyed SHA-256 of all preceding bytes, and serves only to
+ * distinguish a damaged file from a wrong passphrase.
  */
 import { argon2 } from "node:crypto";
 import { equalBytes } from "../encoding/cbor.ts";

@@ -1,9 +1,9 @@
 /**
- * The group ristretto255 (RFC 9496) and its scalars, for keys, encryption and proofs: of prime order
- * l = 2^252 + 27742317777372353535851937790883648493, so that no element has a small order.
+ * The group ristretto255 (RFC 9496) and its scalars, for keys, encryption and proofs. It has prime order l =
+ * 2^252 + 27742317777372353535851937790883648493, so there are no small subgroups.
  *
- * Elements and scalars are their canonical encodings of 32 bytes. What takes a secret scalar is libsodium's code,
- * without branches or lookups that depend on it.
+ * Elements and scalars are represented by their canonical 32-byte encodings. Operations on secret scalars use
+ * libsodium's constant-time code.
  */
 import sodium from "libsodium-wrappers-sumo";
 import { AlthingError } from "../error.ts";

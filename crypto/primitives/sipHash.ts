@@ -1,6 +1,7 @@
 /**
- * SipHash-2-4 (Aumasson, Bernstein 2012) over 32-bit words: a pseudorandom function for short inputs by the million,
- * where the call of a longer hash would cost more than the hashing. Nobody else sees its results.
+ * SipHash-2-4 (Aumasson and Bernstein 2012) over 32-bit words. It serves as a PRF for millions of short
+ * inputs, where the call overhead of a native hash would dominate. Its outputs are never shown to other
+ * parties.
  */
 
 /** 64-bit numbers are pairs of 32-bit ones, the low half first. */

@@ -1,9 +1,9 @@
 /**
- * Authenticated encryption of data that is larger than memory: chunks of 1 MiB, each sealed with AES-256-GCM under a
- * nonce of its number and whether it is the last (STREAM; Hoang, Reyhanitabar, Rogaway and Vizar 2015). So nothing can
- * be changed, exchanged, or cut off at the end.
+ * Authenticated encryption of data larger than memory, using the STREAM construction (Hoang, Reyhanitabar,
+ * Rogaway and Vizar 2015). Each 1 MiB chunk is encrypted with AES-256-GCM under a nonce that encodes its
+ * position and whether it is the last. Modification, reordering and truncation are all detected.
  *
- * A key serves for one stream.
+ * Never use a key for more than one stream.
  */
 
 import { AlthingError } from "../error.ts";

@@ -1,7 +1,4 @@
-/**
- * Commitments to values that say nothing about them and cannot be opened in two ways (Pedersen 1991). The sum of two
- * commits to the sum of their values.
- */
+/** Pedersen commitments (Pedersen 1991), which are hiding, binding and additively homomorphic. */
 
 import { integerOf } from "../encoding/littleEndian.ts";
 import { type Addend, decodeAddend, sumOfMultiples } from "../primitives/curve/elementSums.ts";

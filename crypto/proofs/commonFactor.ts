@@ -1,6 +1,6 @@
 /**
- * Proofs that thousands of elements are the same multiple of their bases as a public key is of the generator: one for
- * all, of one random sum (the batched proofs of RFC 9497, section 2.2, with weights of 128 bits).
+ * Batched DLEQ proofs, which show that many elements were multiplied by the secret behind one public key. A
+ * single proof covers a random linear combination of them (RFC 9497, section 2.2, with 128-bit weights).
  */
 import { createCipheriv } from "node:crypto";
 import { decodeAddend, sumOfMultiples } from "../primitives/curve/elementSums.ts";

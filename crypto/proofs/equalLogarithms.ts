@@ -1,7 +1,7 @@
 /**
- * Proofs that several elements are the same multiple of their bases (Chaum and Pedersen 1992): that a share of a
- * decryption, or of a value that only one key gives, was made with the key share that everybody has a commitment to.
- * One proof covers any number of bases; with a single one it is Schnorr's, that somebody knows the logarithm (RFC 8235).
+ * Proofs of discrete logarithm equality (DLEQ: Chaum and Pedersen 1992). They show that a decryption share or
+ * beacon share was computed with the committed key share. One proof covers any number of bases; with a single
+ * base, it is Schnorr's proof of knowledge (RFC 8235).
  */
 import { type Element, multiply, SCALAR_BYTES, type Scalar } from "../primitives/ristretto255.ts";
 import { type Equation, proveLinearRelation, verifyLinearRelation } from "./linearRelation.ts";

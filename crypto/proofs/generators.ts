@@ -1,4 +1,7 @@
-/** Elements whose logarithms to each other nobody knows, to commit to values and to vectors of them. */
+/**
+ * Independent generators for Pedersen commitments to values and vectors. They are hashed to the group, so no
+ * discrete logarithm relation between them is known.
+ */
 import { type Addend, decodeAddend } from "../primitives/curve/elementSums.ts";
 import { FixedBases } from "../primitives/curve/fixedBases.ts";
 import { type Element, GENERATOR, hashToElement } from "../primitives/ristretto255.ts";

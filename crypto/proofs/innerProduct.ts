@@ -1,6 +1,6 @@
 /**
- * The inner product of two vectors that an element commits to, told in two logarithmically many elements (Bootle et al.
- * 2016, Buenz et al. 2018, section 3). It hides nothing: what goes in must be blinded already.
+ * The logarithmic-size inner product argument (Bootle et al. 2016; Buenz et al. 2018, section 3). It is not
+ * zero-knowledge, so its inputs must already be blinded.
  */
 
 import { integerOf } from "../encoding/littleEndian.ts";

@@ -1,9 +1,10 @@
 /**
- * Zero-knowledge proofs that somebody knows secret scalars that satisfy linear equations between group elements:
- * Schnorr's proof, for any number of secrets and equations (Maurer, "Unifying zero-knowledge proofs of knowledge", 2009).
+ * Zero-knowledge proofs of knowledge of scalars that satisfy linear equations between group elements. This is
+ * Schnorr's protocol generalized to any number of secrets and equations (Maurer, "Unifying zero-knowledge
+ * proofs of knowledge", 2009).
  *
- * Whoever does not know such scalars succeeds with less than 2^-125 for each hash tried, in the random oracle model.
- * A proof is the challenge and a response for each secret, as in RFC 8235 and RFC 9497.
+ * The soundness error is below 2^-125 per hash query in the random oracle model. A proof consists of the
+ * challenge and one response per secret, as in RFC 8235 and RFC 9497.
  */
 import { equalBytes } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";

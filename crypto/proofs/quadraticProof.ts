@@ -1,11 +1,10 @@
 /**
- * Proofs in zero knowledge that secret values satisfy quadratic equations (relation.ts): a Bulletproof (Buenz et al.
- * 2018). A position has a left and a right value; their product may be in any equation, so that a bit takes one position,
- * as in their range proof, and a square one, as in their circuits, and results of products are not committed to again.
+ * Bulletproofs (Buenz et al. 2018) for systems of quadratic equations (relation.ts). Each position has a left
+ * and a right value, whose product may appear in any equation. A bit or a square therefore needs one
+ * position, and products need no commitment of their own.
  *
- * Whoever does not know such values succeeds with less than 2^-120 for each hash tried, if logarithms between hashed
- * elements cannot be found, in the random oracle model.
- * Proving takes time that depends on the secrets, which are meant to be used once.
+ * The soundness error is below 2^-120 per hash query, under the discrete logarithm assumption in the random
+ * oracle model. Proving time depends on the witness, so use it only for single-use secrets.
  */
 
 import { encodedInteger, integerOf } from "../encoding/littleEndian.ts";

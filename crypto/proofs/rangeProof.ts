@@ -1,4 +1,4 @@
-/** Proofs that committed values lie in a range, one proof for all of them (Buenz et al. 2018). */
+/** Aggregated range proofs for Pedersen commitments (Bulletproofs: Buenz et al. 2018). */
 import { integerOf } from "../encoding/littleEndian.ts";
 import { type Element, ORDER, type Scalar } from "../primitives/ristretto255.ts";
 import {

@@ -1,11 +1,11 @@
 /**
- * What a quadratic proof proves of the secret values a_i and b_i of its positions, and of the values v_k in commitments:
- * a list of equations
+ * The constraint system of a quadratic proof. It relates the secret values a_i and b_i at each position to
+ * the committed values v_k, through equations of the form
  *
- *   sum p_i a_i b_i + sum l_i a_i + sum r_i b_i = sum f_k v_k + c.
+ *     sum p_i a_i b_i + sum l_i a_i + sum r_i b_i = sum f_k v_k + c.
  *
- * They are added up as they are written, each so many times as the next power of a challenge says: one sum holds for
- * values that do not satisfy all of them with less than 2^-230.
+ * The equations are folded into one as they are added, weighted by successive powers of a challenge. Values
+ * that violate any equation satisfy the folded one with probability below 2^-230.
  */
 import { ORDER } from "../primitives/ristretto255.ts";
 import { reduced } from "./scalars.ts";

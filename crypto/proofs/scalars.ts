@@ -1,6 +1,6 @@
 /**
- * Integers modulo the group's order, for proofs whose secrets are used once: the time that arithmetic takes depends
- * on them. Keys stay with crypto/primitives/ristretto255.ts.
+ * Variable-time arithmetic modulo the group order, for proofs with single-use secrets. For keys, use
+ * crypto/primitives/ristretto255.ts.
  */
 import { integerOf } from "../encoding/littleEndian.ts";
 import { hashToScalar, invertScalar, ORDER, scalarOf } from "../primitives/ristretto255.ts";

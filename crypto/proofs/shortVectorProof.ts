@@ -1,12 +1,14 @@
 /**
- * Proofs that a few committed integers, taken modulo a power of two, are a short vector: that the squares of their
- * residues nearest to zero add up to a limit at most. Nothing else of them is told.
+ * Zero-knowledge proofs of an L2 norm bound for a few committed integers modulo a power of two: the squares
+ * of their centered residues sum to at most a limit.
  *
- * The prover commits to each residue e and to the multiple w with value = e + 2^m w. Both have to be small integers, or
- * squares would wrap around the group's order. That takes no bits of them (Gentry, Halevi and Lyubashevsky 2021): 112
- * sums of randomly chosen ones are opened, each hidden by a far larger random number. A sum stays in the range that is
- * asked for with 1/2 at most when one of them is 2^120 or more; so such a proof passes with 2^-112 for each hash tried.
- * What is opened is within 2^-80 of being independent of the values: close enough for what is protected by noise alone.
+ * The prover commits to each residue e and to the multiple w with value = e + 2^m w. Both must be small, or
+ * the squares could wrap around the group order. An approximate range proof shows this without bit
+ * decomposition (Gentry, Halevi and Lyubashevsky 2021): the prover opens 112 random subset sums, each masked
+ * by a much larger random number. If any value is 2^120 or more, each sum stays in range with probability at
+ * most 1/2, so the soundness error is 2^-112 per hash query. The opened sums are within statistical distance
+ * 2^-80 of being independent of the values, which suffices for data that is otherwise protected only by
+ * noise.
  */
 
 import { encodedInteger, integerOf } from "../encoding/littleEndian.ts";

@@ -1,6 +1,6 @@
 /**
- * What a proof is about, absorbed in order, and the challenges that follow from it (Fiat and Shamir 1986): a proof
- * holds for these fields and no others, so it cannot be moved to another purpose, session or sender.
+ * Fiat-Shamir transcripts (Fiat and Shamir 1986). Challenges depend on every absorbed field, in order, so a
+ * proof cannot be replayed for another purpose, session or sender.
  */
 import { hashFields } from "../primitives/hash.ts";
 import { randomBytes } from "../primitives/random.ts";

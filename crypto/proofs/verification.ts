@@ -1,7 +1,7 @@
 /**
- * Verifies many proofs at once. Each says that sums of multiples of elements are neutral; their sum, each so many
- * times as a random number says that the provers could not know, is neutral for false ones with less than 2^-120.
- * Generators that proofs share are multiplied once.
+ * Batch verification of proofs. Each proof requires some multi-scalar sums to equal the identity. The
+ * verifier checks one random linear combination of these sums, which accepts a false proof with probability
+ * below 2^-120. Shared generators are multiplied only once.
  */
 
 import { equalBytes, toHex } from "../encoding/cbor.ts";

@@ -1,7 +1,7 @@
 /**
- * An oblivious pseudorandom function: its secret is one party's, its inputs another's, and neither learns the other's
- * (Jarecki, Kiayias and Krawczyk 2014). The input is hashed to a point of Curve25519 and blinded; who has the secret
- * multiplies it; unblinded and hashed, it is the value.
+ * The 2HashDH oblivious pseudorandom function (OPRF: Jarecki, Kiayias and Krawczyk 2014). The client hashes
+ * its input to Curve25519 and blinds the point, the key holder multiplies it, and the client unblinds and
+ * hashes the result. Neither party learns the other's input.
  */
 
 import { encodedInteger } from "../encoding/littleEndian.ts";

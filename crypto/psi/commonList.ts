@@ -1,6 +1,6 @@
 /**
- * A list of common keys for those who have them: a key of its own, and under it a tag of each. Whoever has a common key
- * finds its tag; who lacks it learns nothing that it could not have guessed.
+ * Announces a PSI result to the parties as a fresh key followed by one keyed tag per element of the
+ * intersection. A party finds the tags of the elements it holds, and can learn others only by guessing them.
  */
 import { randomBytes } from "../primitives/random.ts";
 import { TAG_BYTES } from "./commonTags.ts";

@@ -1,4 +1,4 @@
-/** Which of two lists of tags are alike: a table in one block of memory, for lists of millions. */
+/** Intersects two lists of tags, using a flat hash table that scales to millions of entries. */
 
 /** Among 20 million keys on each side, a false match has probability below 2^-46: a ristretto255 tag has 95 free bits. */
 export const TAG_BYTES = 12;

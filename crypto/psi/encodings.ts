@@ -1,4 +1,4 @@
-/** What is checked of every point that another organization sends. */
+/** Validation of the point encodings that another party sends. */
 import { AlthingError } from "../error.ts";
 
 /** Below the prime, 2^255 - 19, as the one encoding of a point is: curves would take others, too. */

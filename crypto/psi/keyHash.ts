@@ -1,4 +1,4 @@
-/** Hashes of keys that organizations compare: what points are made of. */
+/** Hashes the match keys that PSI compares. These hashes are then mapped to points. */
 import { hashFields } from "../primitives/hash.ts";
 
 export const HASH_BYTES = 32;

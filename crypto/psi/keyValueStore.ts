@@ -1,10 +1,11 @@
 /**
- * An oblivious key-value store: a table in which whoever has a name finds its value, and with any other name something
- * random. If the values are random, the table tells nothing of the names that it was made for.
+ * An oblivious key-value store (OKVS). Looking up an encoded name returns its value, and any other name
+ * returns a random-looking value. If the values are random, the table hides which names it encodes.
  *
- * The value of a name is the sum of some places of the table, drawn within a band of 128 (Bienstock, Patel, Seo and Yeo
- * 2023). With a quarter more places than names, the sums are dependent with probability below 2^-43 for up to 20 million
- * names (a union bound, which the test adds up). Another seed is then drawn, so the seed depends on the names by no more.
+ * This is the random band construction (Bienstock, Patel, Seo and Yeo 2023): a value is the XOR of table
+ * cells chosen within a band of 128. With 25% more cells than names, the rows are linearly dependent with
+ * probability below 2^-43 for up to 20 million names (a union bound, computed in the test). The encoder then
+ * draws a new seed, so this probability also bounds how much the seed depends on the names.
  */
 
 import { AlthingError } from "../error.ts";

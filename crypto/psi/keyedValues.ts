@@ -1,6 +1,6 @@
 /**
- * Values that follow from a key of the data and secrets, 16 bytes each: AES-256 in blocks, which is as good as a random
- * function for far more keys than there are. Many of them cost little more than one.
+ * Pseudorandom 16-byte values derived from a match key and secrets. AES-256 on single blocks serves as the
+ * PRF: the number of keys is far below the birthday bound, and batches are cheap.
  */
 import { createCipheriv } from "node:crypto";
 import { AlthingError } from "../error.ts";

@@ -1,6 +1,6 @@
 /**
- * Points for set intersection between organizations that may cheat: elements of ristretto255, whose order is prime, so
- * that one secret has one image of each, and proofs can be given that it is the same one.
+ * Group operations for PSI against malicious parties. They use ristretto255, whose prime order gives each
+ * element a unique image under a secret, and allows proofs that the same secret was used throughout.
  */
 import { hash } from "node:crypto";
 import { openCurve25519 } from "../primitives/curve/curve25519.ts";

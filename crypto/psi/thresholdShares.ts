@@ -1,10 +1,11 @@
 /**
- * Threshold shares of zero. For each name, a holder's share is the value of a polynomial at the holder's place. The
- * polynomial is zero at zero and otherwise random. So the shares of `fewest` holders are consistent, while fewer shares,
- * or any that stand for a name that a holder lacks, are random bytes (Shamir 1979).
+ * Threshold sharing of zero, for multi-party PSI. For each name, a holder's share is the value at its index
+ * of a random polynomial with constant term zero (Shamir 1979). The shares of `fewest` holders are
+ * consistent. Fewer shares, or a set that includes a holder without the name, look random.
  *
- * Nobody deals the polynomial. It is derived from keys, one for each set of all holders but `fewest` - 2, which only the
- * set's members know (Cramer, Damgard, Ishai 2005). Holders who all lack one key learn nothing about the others' shares.
+ * There is no dealer. The polynomial is derived by pseudorandom secret sharing (Cramer, Damgard and Ishai
+ * 2005), with one key for each set of all holders but `fewest` - 2. Holders who all lack one of the keys
+ * learn nothing about the other shares.
  */
 import { AlthingError } from "../error.ts";
 import { multiplyByPublic, weightsAtZero } from "../sharing/gf256.ts";

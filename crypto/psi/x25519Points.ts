@@ -1,10 +1,11 @@
 /**
- * Points for private set intersection by Diffie and Hellman (Meadows 1986; Huberman, Franklin and Hogg 1999): each
- * party multiplies its own hashed keys and the other's by a secret, and equal keys come to equal points whoever began.
+ * Group operations for Diffie-Hellman PSI (Meadows 1986; Huberman, Franklin and Hogg 1999). Each party
+ * multiplies its own hashed keys and the other party's points by its secret, so equal keys yield equal
+ * points.
  *
- * Points are u coordinates of Curve25519 and multiplied by X25519 (RFC 7748). Keys are hashed onto the curve by
- * Elligator 2. Taken for a coordinate as it is, a hash lies on the curve or on its twist, stays there whatever it is
- * multiplied by, and so tells a bit of the key.
+ * Points are Curve25519 u coordinates, multiplied with X25519 (RFC 7748). Keys are hashed to the curve with
+ * Elligator 2. A hash used directly as a coordinate would fall on either the curve or its twist, stay there
+ * under multiplication, and so leak one bit about the key.
  */
 import { openCurve25519 } from "../primitives/curve/curve25519.ts";
 import { badPoint, isCanonical } from "./encodings.ts";

@@ -1,6 +1,7 @@
 /**
- * Dealings: somebody shares a secret of each purpose among the holders, and commits to the coefficients (Feldman). A key is
- * the sum of several, so that nobody knows it; a key is passed on when its holders deal their own shares.
+ * Feldman verifiable secret sharing. A dealing shares one secret per purpose among the holders and commits to
+ * the coefficients. A new key is the sum of several dealings, so no party knows it. To reshare a key, holders
+ * deal their own shares.
  */
 import { equalBytes } from "../encoding/cbor.ts";
 import {

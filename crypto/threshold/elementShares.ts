@@ -1,7 +1,7 @@
 /**
- * A shared secret times an element, without the secret: t holders each give the element so many times as their share
- * says, with a proof that it was their share (Chaum and Pedersen 1992), and anybody adds the parts up. Decryption and
- * values that nobody can choose are both this.
+ * Threshold scalar multiplication by a shared secret. Each of t holders multiplies an element by its share
+ * and adds a DLEQ proof (Chaum and Pedersen 1992); anyone can then combine the results. Threshold decryption
+ * and the beacon both build on this.
  */
 
 import {

@@ -1,9 +1,11 @@
 /**
- * Encryption to a federation: anybody who knows its public key seals, t holders together open.
+ * Threshold encryption to a federation. Anyone with the public key can encrypt, and t holders are needed to
+ * decrypt.
  *
- * A fresh key comes in a capsule: hashed ElGamal on ristretto255, after TDH2 (Shoup and Gennaro, "Securing threshold
- * cryptosystems against chosen ciphertext attack", 2002). Its proof ties the capsule to what it says about itself: nobody
- * can put a capsule that he found under another description and have the holders open it as something harmless.
+ * A fresh symmetric key is encapsulated with hashed ElGamal on ristretto255, following TDH2 (Shoup and
+ * Gennaro, "Securing threshold cryptosystems against chosen ciphertext attack", 2002). The capsule's proof
+ * binds it to its description (TDH2's label), so an attacker cannot relabel a capsule and have the holders
+ * decrypt it as something harmless.
  */
 
 import { AlthingError } from "../error.ts";

@@ -1,9 +1,9 @@
 /**
- * The two groups of threshold keys, behind one interface: the prime-order subgroup of edwards25519, where an
- * ordinary Ed25519 signature lives, and ristretto255. Both have the order l, so that their scalars are the same.
+ * A common interface to the two groups of threshold keys: the prime-order subgroup of edwards25519, for
+ * Ed25519 signatures, and ristretto255. Both have order l, so they share their scalars.
  *
- * Secrets are multiplied by libsodium, in constant time, and only with the generator. What is public is computed on
- * points that stay decoded: twenty times as fast as going through their encodings.
+ * Secrets are multiplied only with the generator, in constant time, by libsodium. Public computations keep
+ * points decoded, which is about twenty times faster than working on encodings.
  */
 import { ed25519, ristretto255 } from "@noble/curves/ed25519.js";
 import sodium from "libsodium-wrappers-sumo";

@@ -1,9 +1,9 @@
 /**
- * A federation's threshold key: what everybody knows of it, and what one holder knows alone.
+ * The public and secret parts of a federation's threshold key.
  *
- * Each purpose has a secret of its own, shared by a polynomial F of degree t - 1 over the integers modulo l: the
- * secret is F(0), holder i has F(i), and the public commitments are the coefficients of F, each times the generator.
- * Any t holders can use the key; t - 1 learn nothing of it.
+ * Each purpose has an independent secret, shared with a polynomial F of degree t - 1 modulo l. The secret is
+ * F(0), holder i has F(i), and the public commitments are F's coefficients times the generator. Any t holders
+ * can use the key; t - 1 cannot.
  */
 import type { PeerId } from "../primitives/identity.ts";
 import type { Element, Scalar } from "../primitives/ristretto255.ts";

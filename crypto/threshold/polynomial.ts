@@ -1,9 +1,9 @@
 /**
- * Polynomials over the integers modulo l at the small indices of holders. Coefficients and values are secret: the
- * arithmetic has neither branches nor lookups that depend on them, and no BigInt, whose time tells its length.
+ * Evaluates secret polynomials modulo l at small holder indices. The arithmetic has no secret-dependent
+ * branches or lookups, and avoids BigInt, whose timing leaks operand length.
  *
- * A number is 13 limbs of 20 bits, so that a product with an index and all carries stay within 32-bit integers:
- * a holder's value costs about a microsecond for twenty coefficients, a hundredth of calls into libsodium.
+ * A number has 13 limbs of 20 bits, so a product with an index, including carries, fits in 32-bit integers.
+ * This is about a hundred times faster than calling libsodium.
  */
 import sodium from "libsodium-wrappers-sumo";
 import { AlthingError } from "../error.ts";

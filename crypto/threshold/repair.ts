@@ -1,10 +1,11 @@
 /**
- * Giving a holder its lost share back, without anybody else learning it (repairable threshold scheme of Laing and
- * Stinson, eprint 2017/1155, "enrollment"; here with commitments).
+ * Repairs a holder's lost share without revealing it to anyone else. This is the enrollment scheme of Laing
+ * and Stinson (eprint 2017/1155), with commitments added.
  *
- * The lost share is sum lambda_j x_j over t helpers j. Each helper splits its lambda_j x_j at random into t pieces, one
- * for each helper, and commits to them. A helper adds up the pieces it got and sends the sum to the holder, whose
- * share is the sum of the t sums. As long as two helpers are honest, all that leaves them is random but for the share.
+ * The lost share is sum lambda_j x_j over t helpers j. Each helper splits lambda_j x_j into t random pieces,
+ * commits to them, and sends one to each helper. Each helper sends the sum of its received pieces to the
+ * holder, who adds the t sums. If at least two helpers are honest, their messages reveal nothing beyond the
+ * repaired share.
  */
 import { equalBytes } from "../encoding/cbor.ts";
 import {

@@ -1,14 +1,14 @@
 /**
- * One signature by t holders of a federation's key: FROST(Ed25519, SHA-512) of RFC 9591. The result is an ordinary
- * Ed25519 signature of 64 bytes: whoever verifies it need not know that there were several signers.
+ * Threshold signatures with FROST(Ed25519, SHA-512), RFC 9591. The result is an ordinary 64-byte Ed25519
+ * signature.
  *
- * Two steps. Each signer draws nonces and tells its {@link NonceCommitment}; then it is told those of all signers, and
- * answers with its {@link signatureShare}. Nonces serve one signature: two shares with the same nonces would give away
- * the signer's secret. So they live in memory alone, are taken out of {@link SigningNonces} once, and a signer that
- * restarts in between draws new ones.
+ * Signing takes two rounds. Each signer generates nonces and sends its {@link NonceCommitment}. It then
+ * receives all signers' commitments and replies with its {@link signatureShare}. Reusing nonces would leak
+ * the signer's secret, so they exist only in memory and can be taken from {@link SigningNonces} only once. A
+ * signer that restarts generates new ones.
  *
- * All arithmetic is libsodium's: in constant time where a secret is in it, and with a hundred holders several times as
- * fast as the FROST of @noble/curves, which the tests hold this to.
+ * All arithmetic uses libsodium, which is constant time for secrets and, with a hundred holders, several
+ * times faster than @noble/curves. The tests compare the two.
  */
 import { createHash } from "node:crypto";
 import sodium from "libsodium-wrappers-sumo";

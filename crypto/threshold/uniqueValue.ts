@@ -1,9 +1,10 @@
 /**
- * Randomness that nobody can choose: for each name the shared secret gives one value, whichever t holders answer, and
- * t - 1 of them know nothing of it before another one does. (A signature would not do: its signers can make many.)
+ * Unbiasable randomness from a distributed verifiable random function (Galindo, Liu, Ordean and Wong 2021).
+ * Each name has exactly one value, whichever t holders respond, and t - 1 holders cannot predict it. A FROST
+ * signature would not work, because its signers can produce many.
  *
- * The value is H(name) times the secret, hashed: the distributed verifiable random function of Galindo, Liu, Ordean and
- * Wong (2021), whose parts anybody checks against the holders' public shares.
+ * The value is the hash of H(name) times the secret. Anyone can verify its shares against the holders' public
+ * shares.
  */
 import { hashFields } from "../primitives/hash.ts";
 import { type Element, hashToElement } from "../primitives/ristretto255.ts";

@@ -1,4 +1,4 @@
-/** The facts on a model's card: where it comes from, what it cost in privacy, what that does not cover. */
+/** Builds the facts on a model card: provenance, privacy loss, and the limits of the guarantee. */
 
 import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";

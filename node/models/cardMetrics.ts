@@ -1,4 +1,4 @@
-/** The held-out metrics on a model's card, and what a reader has to know about them. */
+/** The test set metrics on a model card, and their caveats. */
 
 import { type Interval, roundedInterval } from "../../src/jobs/results/digits.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";

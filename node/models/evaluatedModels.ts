@@ -1,4 +1,4 @@
-/** The models that evaluations name. */
+/** Resolves the models that an evaluation refers to. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { isSameShape } from "../../src/jobs/keys/describedRecords.ts";

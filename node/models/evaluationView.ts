@@ -1,4 +1,4 @@
-/** The metrics of a round's result, under the names that the RPC gives them. */
+/** Converts a round's metrics to their RPC field names. */
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
 import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 

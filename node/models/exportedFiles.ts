@@ -1,4 +1,4 @@
-/** The files that every export has, whatever the model. */
+/** The files included in every model export. */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { type ModelCard, modelCardJson } from "../../src/learning/formats/modelCard.ts";

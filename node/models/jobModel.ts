@@ -1,4 +1,4 @@
-/** What the node can do with a job's model, whatever its family: networks/ and trees/ each have one. */
+/** The interface to a job's model, implemented by each model family (networks/ and trees/). */
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";

@@ -1,6 +1,6 @@
 /**
- * The models that certified rounds produced: one current model for each job, its files in
- * open formats, its card and its predictions.
+ * The model service. It serves each job's current model, as produced by certified rounds, with its exported
+ * files, card and predictions.
  */
 
 import { AlthingError, hasCode } from "../../crypto/error.ts";

@@ -1,8 +1,8 @@
 /**
- * The current model of each job, as the store has it.
+ * Stores the current model of each job.
  *
- * A job's record is replaced in one write, so a crash leaves either the old model or the new
- * one. The state of the round before stays as well, since a restart may vote again on it.
+ * A job's record is replaced in one write, so a crash leaves either the old or the new model. The previous
+ * round's state is kept too, because a restarted node may have to vote on it again.
  */
 
 import { toHex } from "../../crypto/encoding/cbor.ts";

@@ -1,4 +1,4 @@
-/** What is kept of a job's current model, beside the state itself, which lies among the blobs. */
+/** Schemas of the stored metadata of a job's current model. The model state itself is stored as a blob. */
 
 import { z } from "zod";
 import type { HeldOutMetrics } from "../api/jobs/metrics.ts";

@@ -1,4 +1,4 @@
-/** Rows as people send them into features as the model was trained on, and its outputs back. */
+/** Converts user-supplied rows to model features, and model outputs to predictions. */
 import { AlthingError } from "../../crypto/error.ts";
 import { codeOf } from "../../src/data/features/cellCodes.ts";
 import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";

@@ -1,7 +1,7 @@
 /**
- * Models that jobs go on from, by the hash on their card: read from a file, taken from a job that was
- * trained here, or fetched from another member. Kept as long as the store, since a job that is taken up
- * again after a restart begins with them.
+ * Models that jobs start from, keyed by the hash on their card. They are imported from a file, taken from a
+ * local job, or fetched from another member. They are kept permanently, because a job that resumes after a
+ * restart needs them.
  */
 import { z } from "zod";
 import type { StartingModel } from "../../src/jobs/traits.ts";

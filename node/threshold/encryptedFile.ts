@@ -1,10 +1,11 @@
 /**
- * Files sealed to a federation: anybody who knows its public key writes one, t of its members together open it.
+ * The format of files encrypted to a federation. Anyone with the public key can write one, and t members are
+ * needed to decrypt it.
  *
- *     "althing sealed 1\n"    so that people and programs recognize it
- *     4 bytes                 length of the heading, big-endian
- *     heading                 canonical CBOR: a description that everybody can read, and the capsule of the key
- *     chunks                  the files one after another, encrypted (crypto/primitives/streamEncryption.ts)
+ *     "althing sealed 1\n"    magic string
+ *     4 bytes                 header length, big-endian
+ *     header                  canonical CBOR: a plaintext description and the key capsule
+ *     chunks                  the concatenated files, encrypted (crypto/primitives/streamEncryption.ts)
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";

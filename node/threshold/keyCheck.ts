@@ -1,4 +1,4 @@
-/** What `althing doctor` says of the federation's key. */
+/** The `althing doctor` checks for the federation's key. */
 
 import type { KeyStatus } from "../api/federation/thresholdKey.ts";
 import type { DoctorReport } from "../api/operations/node.ts";

@@ -1,6 +1,6 @@
 /**
- * This node's part in the federation's threshold key: runs its machine over the network, keeps its promises in the
- * journal and its secrets in a file of their own.
+ * Runs the threshold key state machine on this node. It connects the machine to the network, appends its
+ * write-ahead records to the journal, and stores its secrets in a separate file.
  */
 
 import { AlthingError } from "../../crypto/error.ts";

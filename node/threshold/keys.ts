@@ -1,4 +1,7 @@
-/** The federation's threshold key as people and the rest of the node see it; it exists while this node is a member. */
+/**
+ * The threshold key service, for the RPC and the rest of the node. It is active while this node is a member
+ * of a federation.
+ */
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";

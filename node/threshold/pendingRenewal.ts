@@ -1,4 +1,4 @@
-/** Why the key's shares should have been replaced by now, and whether that is overdue. */
+/** Determines whether a share renewal is due, why, and whether it is overdue. */
 import type { CharterChain } from "../../protocols/federation/index.ts";
 import { type KeyView, newKeyOrder, refreshMs } from "../../protocols/threshold/index.ts";
 import type { KeyStatus } from "../api/federation/thresholdKey.ts";

@@ -1,4 +1,4 @@
-/** A pending renewal in words, for `keys show` and `doctor`. */
+/** Descriptions of pending renewals, for `keys show` and `doctor`. */
 import type { KeyStatus } from "../api/federation/thresholdKey.ts";
 
 export const RENEWAL_REASONS: Readonly<Record<NonNullable<KeyStatus["renewal"]>["reason"], string>> = {

@@ -1,12 +1,12 @@
 /**
- * This node's secrets of the federation's key, in a place where old ones can be erased: a journal keeps everything, and
- * a database leaves old tables behind.
+ * Stores this node's threshold key secrets so that old ones can be erased. The journal is append-only and the
+ * database leaves old tables behind, so neither is suitable.
  *
- *     share-a, share-b     sequence 8 | nonce 12 | ciphertext, tag 16 | zeros
+ *     share-a, share-b     sequence 8 | nonce 12 | length 4 | ciphertext, tag 16 | zeros
  *
- * They take turns: the new content is on the disk before the old one is overwritten with zeros. A crash between the two
- * leaves both; the next start takes the newer and overwrites the other. Copy-on-write file systems and solid-state
- * disks may keep what was overwritten; what is left there opens with the node's store key alone.
+ * Writes alternate between the two files, and the new content is synced before the old file is zeroed. If a
+ * crash leaves both, the next start keeps the newer one and zeroes the other. Copy-on-write file systems and
+ * SSDs may retain overwritten data, which can be decrypted only with the node's store key.
  */
 import { type FileHandle, mkdir, open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,7 @@
-/** A signed statement as files that `openssl` and any Ed25519 library take. docs/signatures-and-sealing.md shows the commands. */
+/**
+ * Exports a signed statement as files that `openssl` or any Ed25519 library can verify. See
+ * docs/how-to/membership-and-keys.md for the commands.
+ */
 import { createPublicKey } from "node:crypto";
 import { fromHex } from "../../crypto/encoding/cbor.ts";
 import type { FederationSignature } from "../api/federation/membership.ts";

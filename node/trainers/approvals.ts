@@ -1,6 +1,6 @@
 /**
- * Which code may train for the organization, and by which token its process is known. Code never travels: a job names it
- * by hash, and each organization has added it by itself.
+ * The trainer code that the organization has approved, and the tokens that authenticate its processes. Code
+ * is never sent between nodes: a job refers to it by hash, and each organization adds it locally.
  */
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * What jobs ask of the organization's trainers: a site's part of each round, in a thread of the job's own, whose steps
- * ask the attached process.
+ * Runs a job's local steps with an attached trainer. Each job gets its own thread, which sends requests to
+ * the trainer's process.
  */
 import { AlthingError } from "../../crypto/error.ts";
 import type { OpenJob } from "../../src/catalog/protocolChoice.ts";

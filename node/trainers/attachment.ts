@@ -1,6 +1,7 @@
 /**
- * A trainer's process as the node knows it: what it said when it attached, and the one question that is open. The
- * process asks for questions and answers them; it may attach anew in the meantime, and is asked the same again.
+ * The node's view of one trainer process: what it declared when it attached, and the single outstanding
+ * request. The process polls for requests and answers them. If it reattaches in between, it receives the same
+ * request again.
  */
 import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";

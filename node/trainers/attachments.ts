@@ -1,4 +1,7 @@
-/** The processes of the organization's trainers: what they say when they attach, and those that the node starts. */
+/**
+ * Tracks the organization's trainer processes: validates attachments, and starts the processes that the node
+ * manages.
+ */
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";

@@ -1,4 +1,4 @@
-/** Which code a trainer runs: one hash for all files of its folder. */
+/** Identifies a trainer's code by one hash over all files in its folder. */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { readdir, rm } from "node:fs/promises";

@@ -1,7 +1,7 @@
 /**
- * Records that a trainer holds, as the node knows them: numbers, and a hash of each. Which part a record is in, and
- * when it takes part with correlated noise, follow from keyed hashes of that hash and its occurrence number, as for the
- * rows of a file (src/data/split/split.ts).
+ * The node's view of a trainer's records: an index and a digest for each. The train/test split, and the
+ * participation schedule for correlated noise, follow from keyed hashes of each digest and its occurrence
+ * number, as they do for the rows of a file (src/data/split/split.ts).
  */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";

@@ -1,6 +1,6 @@
 /**
- * Questions of a job's thread to its trainer, which is attached to the node's main thread: both ends of the port
- * between them.
+ * Both ends of the message port that carries a job thread's requests to its trainer, which is attached to the
+ * main thread.
  */
 import type { MessagePort } from "node:worker_threads";
 import type { AlthingError } from "../../crypto/error.ts";

@@ -1,4 +1,4 @@
-/** A thread of a job's own, where a site's steps wait for their trainer: no other job waits for it. */
+/** A dedicated thread per job, so that waiting for one trainer does not block other jobs. */
 import { MessageChannel } from "node:worker_threads";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import { type Answering, answerOver } from "./jobQuestions.ts";

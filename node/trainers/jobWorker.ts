@@ -1,4 +1,7 @@
-/** The thread of a job whose model the organization's own process trains: it may wait for that process for hours. */
+/**
+ * The worker entry point for a job that uses an attached trainer. It may wait hours for the trainer's
+ * process.
+ */
 import type { MessagePort } from "node:worker_threads";
 import { JobCache, WARM_BYTES } from "../../src/jobs/jobCache.ts";
 import type { LocalJob, LocalOutcome } from "../../src/jobs/localJob.ts";

@@ -1,6 +1,6 @@
 /**
- * What node and trainer say to each other: a safetensors file (https://huggingface.co/docs/safetensors) with the arrays
- * as they lie in memory, and everything else as JSON texts in its metadata.
+ * The message format between node and trainer: a safetensors file (https://huggingface.co/docs/safetensors)
+ * with raw arrays as tensors, and all other fields as JSON strings in its metadata.
  */
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";

@@ -1,4 +1,4 @@
-/** A trainer's process that the node starts by itself, when a job needs it. */
+/** A trainer process that the node starts automatically when a job needs it. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { open } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";

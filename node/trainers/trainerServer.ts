@@ -1,4 +1,7 @@
-/** Where trainers attach: HTTP on a socket of its own, since their messages are large and their work takes long. */
+/**
+ * The HTTP server that trainers attach to. It has its own socket, because trainer messages are large and
+ * requests run for a long time.
+ */
 import { chmod, rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";

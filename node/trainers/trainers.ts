@@ -1,4 +1,4 @@
-/** The organization's own trainers: approved code, attached processes, and what they do for jobs. */
+/** The trainer service, which combines code approvals, attached processes, and their work for jobs. */
 import { join } from "node:path";
 import {
 	type Influence,

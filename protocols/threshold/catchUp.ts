@@ -1,4 +1,7 @@
-/** Epochs that were decided without this member: it verifies each from its dealings before it adopts it. */
+/**
+ * Catch-up for epochs that were decided without this member. It verifies an epoch from its dealings before
+ * adopting it.
+ */
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { CharterChain } from "../federation/index.ts";

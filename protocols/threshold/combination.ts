@@ -1,4 +1,4 @@
-/** Recomputing an epoch's commitments from its dealers' own dealings: work that every member does for every epoch. */
+/** Recomputes an epoch's commitments from the signed dealings. Every member does this for every epoch. */
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { combineCommitments } from "../../crypto/threshold/dealing.ts";
 import { type Commitments, type Keyset, PURPOSES } from "../../crypto/threshold/keyset.ts";

@@ -1,6 +1,6 @@
 /**
- * A dealing as it travels: its public part, signed by the dealer, and each holder's values, signed too, so that wrong
- * ones prove by themselves who sent them.
+ * The wire format of a dealing. The dealer signs both the public part and each holder's values, so invalid
+ * values are transferable proof of misbehavior.
  */
 import { z } from "zod";
 import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";

@@ -1,4 +1,6 @@
-/** The dealings for one epoch: this member's own, those of the others, and who has which. */
+/**
+ * Tracks the dealings for one epoch: this member's own, those it has received, and which holders have which.
+ */
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import { deal } from "../../crypto/threshold/dealing.ts";

@@ -1,4 +1,4 @@
-/** An epoch of the key as its holders decided on it: what the key is, and of whose dealings it was made. */
+/** A certified key epoch: the key's commitments and the dealings that they were combined from. */
 import { z } from "zod";
 import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";

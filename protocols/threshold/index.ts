@@ -1,4 +1,4 @@
-/** The federation's threshold key: made, reshared, renewed and repaired by its holders. See README.md. */
+/** Distributed generation, resharing, renewal and repair of the federation's threshold key. See README.md. */
 export { type KeyTask, type KeyTaskResult, runKeyTask } from "./combination.ts";
 export { decodeKeyMessage, encodeKeyMessage, type KeyMessage } from "./messages.ts";
 export type { CurrentKey, KeyOutput } from "./outputs.ts";

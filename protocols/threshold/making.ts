@@ -1,6 +1,7 @@
 /**
- * Making one epoch of the key: dealings, and the decision on whose make the key. A member votes only for commitments
- * that it has recomputed itself, and with its values of all those dealings on its disk.
+ * Generates one key epoch: members exchange dealings, then run consensus on which of them to combine. A
+ * member votes only after it has recomputed the commitments and persisted its values from all the chosen
+ * dealings.
  */
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";

@@ -1,4 +1,4 @@
-/** Wire messages of the key's protocol: canonical CBOR, checked by schema on arrival. */
+/** Wire messages of the threshold key protocol, encoded as canonical CBOR and validated on receipt. */
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { decisionMessageSchema } from "../decision/index.ts";

@@ -1,4 +1,4 @@
-/** What the key's machine reports to its node. */
+/** The outputs that the threshold key state machine reports to the node. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { KeyShare, Keyset } from "../../crypto/threshold/keyset.ts";
 import type { EffectCollector } from "../effects.ts";

@@ -1,4 +1,4 @@
-/** What the charter wants of its key: who holds it, how many can use it, and what is to be made next. */
+/** Derives the key's holders, its threshold and the next epoch to generate from the charter. */
 import { z } from "zod";
 import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields, sha256 } from "../../crypto/primitives/hash.ts";

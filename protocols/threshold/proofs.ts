@@ -1,4 +1,4 @@
-/** Proofs that a member broke the key's protocol: its own signed words, which anybody can check. */
+/** Publicly verifiable proofs that a member violated the key protocol, made of its own signed messages. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";

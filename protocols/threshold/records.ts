@@ -1,6 +1,6 @@
 /**
- * What a member has written down about the key: epochs, votes, own dealings, proofs of guilt, and its secrets. Whatever
- * changes here goes to the disk with the same step.
+ * A member's persistent key state: epochs, votes, its own dealings, proofs of misbehavior, and secrets. Every
+ * change is persisted in the step that makes it.
  */
 import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";

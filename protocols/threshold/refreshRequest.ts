@@ -1,6 +1,6 @@
 /**
- * This member's request to renew all shares. It stands until an epoch contains a dealing that this member made after
- * the request. No other epoch is known to be fresh: it may have been dealt, or even decided, before.
+ * This member's request to renew all shares. The request stays open until an epoch contains a dealing that
+ * this member made after it. Any other epoch may have been dealt, or even decided, before the request.
  */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import type { Out } from "./outputs.ts";

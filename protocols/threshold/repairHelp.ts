@@ -1,4 +1,4 @@
-/** Getting a lost share back: what its holder's helpers do. */
+/** The helper's side of share repair. */
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Commitments, Keyset, SecretValues } from "../../crypto/threshold/keyset.ts";

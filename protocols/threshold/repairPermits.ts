@@ -1,7 +1,8 @@
 /**
- * Whose share this member helps to repair. A repair gives a share to whoever has the holder's identity key, so it needs
- * a person's approval, with one exception: a holder that missed a routine epoch gets the share that it would have been
- * dealt. The exception ends once the holder reports that it has the share, and never applies after a requested renewal.
+ * Decides whose share this member helps to repair. A repair gives a share to anyone with the holder's
+ * identity key, so it requires an operator's approval. The one exception is a holder that missed a routine
+ * epoch, which gets the share that it would have been dealt. The exception ends when the holder reports its
+ * share, and never applies after a requested renewal.
  */
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";

@@ -1,4 +1,4 @@
-/** A member's part in all repairs of the latest epoch: of its own share, and of the shares that it may help with. */
+/** Coordinates this member's share repairs in the latest epoch, both as the holder and as a helper. */
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";

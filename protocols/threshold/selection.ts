@@ -1,4 +1,4 @@
-/** Whose dealings a key is made of: those that enough holders have. */
+/** Selects the dealings for an epoch among those that enough holders have received. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 
 /**

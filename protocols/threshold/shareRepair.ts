@@ -1,4 +1,4 @@
-/** Getting a lost share back: what its holder does. */
+/** The recovering holder's side of share repair. */
 import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";

@@ -1,4 +1,7 @@
-/** Which epochs may follow which. A certificate shows that a quorum signed an epoch, not that the epoch is valid. */
+/**
+ * Rules for which epoch may follow which. A certificate shows that a quorum signed an epoch, not that the
+ * epoch is valid.
+ */
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { type Keyset, PURPOSES } from "../../crypto/threshold/keyset.ts";

@@ -1,7 +1,7 @@
 /**
- * The machine that keeps the federation's threshold key as its charter wants it: made when there are enough members,
- * passed on when they or the threshold change, renewed in time, and repaired where a holder lost its share. README.md
- * has the threat model and the message diagram.
+ * The state machine that keeps the federation's threshold key in line with the charter. It generates the key
+ * once there are enough members, reshares it when the members or threshold change, renews it on schedule, and
+ * repairs lost shares. See README.md for the threat model and message flow.
  */
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";

@@ -1,6 +1,6 @@
 /**
- * What a member writes down before it speaks. Promises are public and kept for ever, in the journal; secrets are kept
- * apart, each time as a whole, so that old ones can be erased.
+ * The records that a member persists before it sends a message. Public write-ahead records stay in the
+ * journal forever. Secrets are stored separately and rewritten as a whole, so that old ones can be erased.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";

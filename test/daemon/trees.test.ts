@@ -137,7 +137,7 @@ describe("explainable boosting, with a node killed on the way", () => {
 		await writeFile(file, JSON.stringify(spec));
 		for (const [advice, ...command] of [
 			["onnx, xgboost", "model", "export", job, "--format", "safetensors"],
-			["leave out --personal", "model", "export", job, "--personal"],
+			["omit --personal", "model", "export", job, "--personal"],
 			["contains trees", "model", "import", join(folder, "model.xgboost.json")],
 			["budget audit", "privacy", "audit", "--data", "digits-8x8", "--job", file],
 			[

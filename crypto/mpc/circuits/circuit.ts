@@ -1,6 +1,6 @@
 /**
- * Boolean circuits, as garbling takes them. A row is one bit of many instances at once (its lanes), and a gate works on
- * whole rows: comparing a thousand pairs takes 32 gates, not 32,000.
+ * Boolean circuits for garbling, in SIMD form. A row is one wire across many instances (its lanes), and a
+ * gate operates on whole rows: comparing a thousand pairs of 32-bit numbers needs 32 AND gates, not 32,000.
  */
 import { AlthingError } from "../../error.ts";
 import { hashFields } from "../../primitives/hash.ts";

@@ -1,8 +1,9 @@
 /**
- * Garbled circuits: one side encrypts a circuit gate by gate, the other carries it out on labels that tell it nothing, and
- * learns what somebody helps it to read.
+ * Yao's garbled circuits. The garbler encrypts a circuit gate by gate. The evaluator runs it on wire labels
+ * that reveal nothing, and learns only the outputs that it is given the means to decode.
  *
- * Half gates (Zahur, Rosulek and Evans 2015, eprint 2014/756): two blocks of 16 bytes an AND gate, nothing for all others.
+ * Uses half gates with free XOR (Zahur, Rosulek and Evans 2015, eprint 2014/756): an AND gate costs two
+ * 16-byte blocks, and all other gates are free.
  */
 import { AlthingError } from "../../error.ts";
 import { forEachChunk } from "../../masking/maskStream.ts";

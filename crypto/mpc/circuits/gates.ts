@@ -1,4 +1,4 @@
-/** Labels of one circuit in the memory of gates.wat, and what is done to whole rows of them. */
+/** Bindings for gates.wat, which stores one circuit's wire labels and operates on whole rows of them. */
 import { AlthingError } from "../../error.ts";
 import { GATES_KERNEL } from "../../kernels/gatesBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../../kernels/wasmModule.ts";

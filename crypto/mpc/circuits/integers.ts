@@ -1,4 +1,4 @@
-/** Arithmetic on unsigned integers in binary: chains that take one AND gate a bit. */
+/** Circuits for unsigned integer arithmetic, as ripple chains with one AND gate per bit. */
 import type { Bit, Bits, BooleanCircuitBuilder } from "./circuit.ts";
 
 /** a + b, one bit longer than the longer of them. */

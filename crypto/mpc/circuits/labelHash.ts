@@ -1,6 +1,7 @@
 /**
- * The hash of labels: H(x, i) = p(p(x) ^ i) ^ p(x), p being AES-128 under a key of the session (Guo, Katz, Wang and Yu 2020,
- * eprint 2019/074). It stays safe where many labels differ by one secret.
+ * The tweakable correlation-robust hash for wire labels: H(x, i) = p(p(x) ^ i) ^ p(x), where p is AES-128
+ * under a session key (Guo, Katz, Wang and Yu 2020, eprint 2019/074). It remains secure when many labels
+ * differ by the same secret offset.
  */
 import { type Cipheriv, createCipheriv } from "node:crypto";
 import { releaseMemory } from "../../encoding/releaseMemory.ts";

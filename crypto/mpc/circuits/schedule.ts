@@ -1,6 +1,6 @@
 /**
- * In which order gates are carried out, and where their labels lie: all AND gates of a layer at once, so that AES works on
- * large batches, and memory that is used again as soon as nobody needs a row any more.
+ * Gate scheduling and label memory allocation. All AND gates of a layer run together, so that AES works on
+ * large batches. A row's memory is reused after its last use.
  */
 import type { BooleanCircuit, Gate, Row } from "./circuit.ts";
 

@@ -1,13 +1,15 @@
 /**
- * Shares of random elements among any number of parties (Damgard, Nielsen 2007), where the sets of setKeys.ts would be
- * too many: above 16. Every party deals sharings of random elements; n - t of their combinations, by the rows of a
- * Vandermonde matrix, are random to whoever dealt and knows no more than t of them. So a party sends about two elements
- * to each other one for each that comes out.
+ * Random Shamir sharings for any number of parties (Damgard and Nielsen 2007). Used above 16 parties, where
+ * setKeys.ts would need too many keys. Every party deals random sharings, and a Vandermonde matrix extracts n
+ * - t sharings that are uniform to any t dealers. Each output costs a party about two elements sent to every
+ * other party.
  *
- * 1. Each party sends the others what {@link DealtSharing.deal} gives, and all {@link DealtSharing.accept} what came.
- * 2. Coins are tossed, which may be opened from these sharings; they were random before anybody knew of them.
- * 3. The shares of {@link DealtSharing.checks} are opened. That they are consistent shows, but for a probability below
- *    2^-60, that everybody dealt polynomials of degree t; what they say tells nothing.
+ * 1. Each party sends the result of {@link DealtSharing.deal}, and passes what it receives to
+ *    {@link DealtSharing.accept}.
+ * 2. The parties toss coins. They may open these from the same sharings, since the coins were unknown at
+ *    dealing time.
+ * 3. The parties open the shares of {@link DealtSharing.checks}. Consistent shares show that every dealer
+ *    used degree-t polynomials, except with probability below 2^-60. The opened values reveal nothing.
  */
 import { AlthingError } from "../../error.ts";
 import type { Field } from "./field.ts";

@@ -1,10 +1,10 @@
 /**
- * The prime fields that parties compute in on shares: 2^61 - 1 and 2^127 - 1.
+ * The prime fields used for MPC: 2^61 - 1 and 2^127 - 1.
  *
- * A vector is a BigUint64Array of `words` words an element, the low one first, always reduced to [0, p). Matrices
- * stand by rows. What is done to elements takes the same instructions whatever they are (p61.wat, p127.wat), but for
- * conversions from and to integers; factors, weights and points are public integers. Everything is synchronous and
- * leaves its arguments alone, but for `into`.
+ * A vector is a BigUint64Array with `words` words per element, low word first, always reduced to [0, p).
+ * Matrices are row-major. Operations on elements execute the same instructions for all values (p61.wat,
+ * p127.wat), except for conversions to and from integers. Factors, weights and points are public integers.
+ * All methods are synchronous and modify no argument except `into`.
  */
 import { createCipheriv, createSecretKey } from "node:crypto";
 import { AlthingError } from "../../error.ts";

@@ -1,11 +1,12 @@
 /**
- * Shares of random elements without a message (Cramer, Damgard, Ishai 2005): every party expands the keys of the
- * sets it is in (setKeys.ts) and adds them up, each times what the set's polynomial is worth at its point. That
- * polynomial has degree `threshold` and a zero at each party outside the set. So nobody can deal anything wrong, and
- * what the corrupt parties know lacks the elements of the set of all others.
+ * Pseudorandom secret sharing (PRSS: Cramer, Damgard and Ishai 2005), which produces random sharings without
+ * communication. Each party expands the keys of the sets it belongs to (setKeys.ts) and sums the streams,
+ * weighting each by the set's polynomial at its own point. That polynomial has degree `threshold` and
+ * vanishes at every party outside the set. No party can deal an inconsistent sharing, and the corrupt parties
+ * lack the stream of the set of all other parties.
  *
- * All parties have to ask for the same things in the same order. Nothing is expanded twice: each key's stream only
- * goes on, and `context` makes it another one where a computation starts again.
+ * All parties must make the same calls in the same order. No stream is expanded twice: each one only
+ * advances, and a restarted computation uses a new `context`.
  */
 import { AlthingError } from "../../error.ts";
 import { hashFields } from "../../primitives/hash.ts";

@@ -1,7 +1,7 @@
 /**
- * Opening what is shared, with a check that all shares fit, and the names of those who sent others: Reed-Solomon
- * decoding after Gao (2003), for which the time grows with the square of the number of parties. What is opened is public,
- * and nothing here constant in time.
+ * Robust reconstruction of Shamir sharings. It checks that all shares are consistent and identifies wrong
+ * ones by Reed-Solomon decoding (Gao 2003), in time quadratic in the number of parties. Opened values are
+ * public, so this code is not constant time.
  */
 import { AlthingError } from "../../error.ts";
 import type { Field } from "./field.ts";

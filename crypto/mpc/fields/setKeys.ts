@@ -1,12 +1,13 @@
 /**
- * How parties come to the keys that pseudorandomSharing.ts expands: one for each set of parties - threshold of them,
- * known to its members alone. So many as the threshold lack at least one key together, the one of all others.
+ * Key setup for pseudorandomSharing.ts. Each set of parties - threshold parties gets a key known only to its
+ * members. Any coalition of `threshold` parties therefore lacks the key of its complement.
  *
- * Every member contributes to each key, so that one honest member makes it random:
- * 1. A party draws a secret seed and sends each other party {@link contributionTo} it, over an encrypted link.
- * 2. With everybody's contributions it derives its keys by {@link agreeOnKeys} and sends each other party the check
- *    for it. Equal checks mean equal keys; where a pair differs one of the two, or whoever sent them different
- *    contributions, is at fault, and nothing has been shared yet: they start again or give up.
+ * Every member contributes to each key, so one honest member makes it random:
+ * 1. A party draws a secret seed and sends each other party its {@link contributionTo}, over an encrypted
+ *    link.
+ * 2. It derives its keys from all contributions with {@link agreeOnKeys}, and sends each other party a check
+ *    value. Equal checks imply equal keys. If two checks differ, one of the two parties or a contributor is
+ *    at fault. Nothing has been shared yet, so the parties can restart or abort.
  */
 import { AlthingError } from "../../error.ts";
 import { hashFields } from "../../primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** Keystreams that are read as field elements and added up, each times a public weight of its own. */
+/** Linear combinations of keystreams, read as field elements, with public weights. */
 import { type Cipheriv, createCipheriv } from "node:crypto";
 import { releaseMemory } from "../../encoding/releaseMemory.ts";
 import type { Field } from "./field.ts";

@@ -1,8 +1,8 @@
 /**
- * How products of shares are opened and tell nothing but the product. They are shares of degree 2 t, so that the first
- * 2 t + 1 parties have what it takes: each of them weights its own for interpolation at zero and adds its part of a
- * sum that is zero, from a key it has with each other one of them. Any t of these parties lack the keys among the
- * others, of whom there are t + 1.
+ * Opens products of shares without revealing anything else. A product has degree 2 t, so the first 2 t + 1
+ * parties determine it. Each of them multiplies its share by its Lagrange weight and adds its part of an
+ * additive sharing of zero, derived from pairwise keys. Any t of these parties lack the keys shared among the
+ * other t + 1.
  */
 import { AlthingError } from "../../error.ts";
 import { hashFields } from "../../primitives/hash.ts";

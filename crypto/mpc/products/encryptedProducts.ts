@@ -1,24 +1,27 @@
 /**
- * Sums of products between two parties, which both end up with shares of: one encrypts its factors (BFV, a number a slot),
- * the other multiplies them by its own, adds them up and masks what goes back.
+ * Two-party sums of products with additively shared results, using BFV with slot encoding. One party encrypts
+ * its factors. The other multiplies them by its own, sums the products, and masks the reply.
  *
  * ```ts
  * const ring = await ProductRing.open(field);
  * const holder = new KeyHolder(ring, context);
  * const multiplier = new Multiplier(ring, context, holder.publicKeys);
- * const factor = multiplier.read(holder.encrypt(x));
- * const { reply, shares } = multiplier.reply([{ factor, elements: y }]);
+ * const sum = multiplier.sum();
+ * sum.add(multiplier.read(holder.encrypt(x)), y);
+ * const { reply, shares } = multiplier.reply(sum);
  * field.add(shares, holder.open(reply)); // x y
  * ```
  *
- * Elements are worked with as residues modulo primes of 52 bits, a ciphertext for each. Masks are uniform modulo each of
- * them; the sum of products wraps around all of them together, and is wrong, with a probability below 2^-41.
+ * Field elements are represented as residues modulo 52-bit primes, with one ciphertext per prime. Masks are
+ * uniform modulo each prime. The masked sum wraps around the product of the primes, and is then wrong, with
+ * probability below 2^-41.
  *
- * Secure while both follow the protocol. What a reply shows of the multiplier's factors:
- * - every slot is masked: nothing;
- * - its second polynomial is covered by an encryption of zero: nothing to who cannot break the encryption;
- * - its noise, which the holder of the key can read, is some 2^59 for a product, 2^67 for the most that are added up, and
- *   flooded by 2^125: all 8,192 coefficients together are within 2^-45 of what they would be for other factors.
+ * The protocol is secure against semi-honest parties only. A reply hides the multiplier's factors because:
+ * - every slot is masked;
+ * - the second polynomial is rerandomized with an encryption of zero, which hides it computationally;
+ * - the noise, which the key holder can read, is about 2^59 for one product and 2^67 for the longest sum.
+ *   Flooding with 2^125 brings all 8,192 coefficients jointly within statistical distance 2^-45 of those for
+ *   any other factors.
  */
 import type {
 	BatchEncoder,

@@ -1,7 +1,7 @@
 /**
- * Labels by oblivious transfer, in as many batches as it takes: one party chooses bits, and gets a label for each; the
- * other has the labels for 0, and that for 1 differs from each by one secret. 128 keys are exchanged once, and each batch
- * is extended (circuits/transfer) from keys of its own that follow from them.
+ * Correlated oblivious transfer in any number of batches. The receiver gets one label per choice bit. The
+ * sender has the labels for 0, and each label for 1 differs by the sender's secret offset. The 128 base OTs
+ * run once, and each batch is extended (circuits/transfer) from keys derived for that batch.
  */
 
 import { hashFields } from "../../primitives/hash.ts";

@@ -1,7 +1,7 @@
 /**
- * Adds plaintexts and noise to ciphertexts in the library's file format (serialization.h, ciphertext.h, plaintext.h): its own
- * addition of a plaintext takes as long as all the rest of an encryption. The library's version is pinned, and a test finds
- * out another format.
+ * Adds plaintexts and flooding noise directly to serialized SEAL ciphertexts (serialization.h, ciphertext.h,
+ * plaintext.h), because SEAL's own plaintext addition takes as long as the rest of an encryption. The SEAL
+ * version is pinned, and a test detects format changes.
  */
 import type { Plaintext } from "node-seal";
 import { bytesOf, PLAINTEXT_HEADER } from "../../homomorphic/coefficientRing.ts";

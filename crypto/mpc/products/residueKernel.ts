@@ -1,4 +1,4 @@
-/** Arithmetic modulo primes in WebAssembly (residues.wat), with the memory that it works on. */
+/** Bindings and memory views for residues.wat, which does arithmetic modulo the BFV primes. */
 
 import { RESIDUES_KERNEL } from "../../kernels/residuesBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../../kernels/wasmModule.ts";

@@ -1,7 +1,8 @@
 /**
- * Elements of a field as residues modulo several primes, and back (Garner 1959): how ciphertexts whose numbers have 52 bits
- * multiply elements of 127. The integer that residues stand for is below the primes' product; it is found again as a sum of
- * multiples, of which the wraps around that product are counted in floating point: wrongly with a probability below 2^-45.
+ * Converts field elements to and from residues modulo several primes (Garner 1959), so that ciphertexts with
+ * 52-bit slots can multiply 127-bit elements. The integer is below the product of the primes and is
+ * reconstructed as a weighted sum. The number of wraps around that product is computed in floating point, and
+ * is wrong with probability below 2^-45.
  */
 
 import { randomBytes } from "../../primitives/random.ts";

@@ -1,9 +1,10 @@
 /**
- * Shares of what one party chooses from tables of another: neither learns which entry it is, or what it says. Each bit of
- * an entry's number is a label that was chosen before (labelTransfer.ts); an entry is covered by a hash of its labels, and
- * whoever lacks one of them learns nothing of it (Naor and Pinkas 1999). The first entry is not sent: it is made to be 0.
+ * Oblivious table lookup with a secret-shared result (1-out-of-N OT: Naor and Pinkas 1999). The table's owner
+ * does not learn the index, and neither party learns the selected value. Each index bit corresponds to a
+ * previously transferred label (labelTransfer.ts), and each entry is masked with a hash of its labels. The
+ * first entry is normalized to 0 and not sent.
  *
- * Products come from tables of two entries, 0 and x 2^i, for each bit i of the other factor (Gilboa 1999).
+ * Multiplication uses a two-entry table, 0 and x 2^i, for each bit i of the other factor (Gilboa 1999).
  */
 import { LABEL_BYTES, LABEL_WORDS, LabelHash } from "../circuits/labelHash.ts";
 import type { Field } from "../fields/field.ts";

@@ -1,7 +1,8 @@
 /**
- * Many points times one secret scalar, and hashes as points, on Curve25519 (RFC 7748) and in ristretto255 (RFC 9496): in
- * WebAssembly, constant in time, for a quarter of what one call for each point takes. For set intersection only: key
- * agreement and signatures use node:crypto.
+ * Bulk scalar multiplication by one secret, and hashing to the curve, on Curve25519 (RFC 7748) and
+ * ristretto255 (RFC 9496). The WebAssembly kernel has no secret-dependent branches or addresses, and costs
+ * about a quarter of one library call per point. Only PSI uses it; key agreement and signatures use
+ * node:crypto.
  */
 import { AlthingError } from "../../error.ts";
 import { CURVE25519_KERNEL, UNFUSED_CURVE25519_KERNEL } from "../../kernels/curve25519Bytes.ts";

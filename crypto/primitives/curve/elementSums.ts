@@ -1,6 +1,6 @@
 /**
- * Sums of many multiples of elements of ristretto255: what verifying proofs mostly is, ten times as fast as one
- * multiplication after the other. The time it takes depends on the scalars: nothing for keys.
+ * Multi-scalar multiplication on ristretto255, which dominates proof verification. It is about ten times
+ * faster than separate multiplications. It runs in variable time, so never use it with keys.
  */
 
 import { encodedInteger, integerOf } from "../../encoding/littleEndian.ts";

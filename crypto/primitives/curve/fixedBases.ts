@@ -1,7 +1,7 @@
 /**
- * Sums of multiples of the same elements again and again, in half the time of elementSums.ts: a table has each
- * element 2^9, 2^18, ... times, so that all digits of all scalars count in one pass. It takes 5.5 KiB for an element, and
- * 0.2 ms to make.
+ * Fixed-base multi-scalar multiplication, about twice as fast as elementSums.ts. A precomputed table holds
+ * each base times 2^9, 2^18, ..., so all digits of all scalars are processed in one pass. The table needs 5.5
+ * KiB per base.
  */
 
 import { EDWARDS25519_KERNEL } from "../../kernels/edwards25519Bytes.ts";

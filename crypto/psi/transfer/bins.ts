@@ -1,6 +1,6 @@
 /**
- * Bins for keys, at most one in each (cuckoo hashing with three places a key and no stash; Pagh and Rodler 2004, Fotakis et
- * al. 2005). Whoever looks for a key looks in three bins alone.
+ * Cuckoo hashing with three hash functions, one key per bin and no stash (Pagh and Rodler 2004; Fotakis et
+ * al. 2005). A lookup inspects only three bins.
  */
 import { AlthingError } from "../../error.ts";
 

@@ -1,17 +1,18 @@
 /**
- * A pseudorandom function for each bin, which one side can compute of any key, and the other of the one key that it has
- * there; the first does not learn which (Kolesnikov, Kumaresan, Rosulek and Trieu 2016, eprint 2016/799). It is the
- * extension of oblivious transfer, with code words of keys in place of choices.
+ * The batched oblivious PRF of KKRT (Kolesnikov, Kumaresan, Rosulek and Trieu 2016, eprint 2016/799), with
+ * one instance per bin. The sender can evaluate it on any key. The receiver learns its value only for the key
+ * in that bin, which the sender does not learn. The construction is OT extension with code words in place of
+ * choice bits.
  *
- * {@link COLUMNS} pairs of keys give the receiver two rows t and u for each bin. It tells t ^ u ^ C(x), C(x) being the code
- * word of its key. The sender knows one key of each pair, as the bits of its secret s say, and comes to q = t ^ (s & C(x)).
- * So H(q ^ (s & C(y))) is H(t) for y = x. For any other y it is the hash of something that differs from t in at least 128
- * bits of which only the sender knows whether they do.
+ * {@link COLUMNS} base OT key pairs give the receiver two rows t and u per bin. It sends t ^ u ^ C(x), where
+ * C(x) is its key's code word. The sender holds one key of each pair, selected by its secret s, and obtains q
+ * = t ^ (s & C(x)). Thus H(q ^ (s & C(y))) equals H(t) for y = x. For any other y, the hash input differs
+ * from t by at least 128 bits of s, which the receiver does not know.
  *
- * The function's value is that hash xor the start of the key's own hash. Otherwise a sender that chooses s = 0 would have
- * H(t) of every bin, and its tags would match the receiver's keys without its knowing them.
+ * The function's value is that hash XORed with the start of the key's own hash. Otherwise, a sender that
+ * chose s = 0 would know H(t) for every bin, and could match the receiver's keys without knowing them.
  *
- * Hashes, tables and values may lie in shared memory, and chunks go to several threads at a time.
+ * Hashes, tables and values may be in shared memory, so that several threads can process chunks in parallel.
  */
 import { createCipheriv, createSecretKey } from "node:crypto";
 import { rowsFromColumns } from "../../mpc/circuits/transfer/transposition.ts";

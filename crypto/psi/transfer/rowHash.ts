@@ -1,4 +1,7 @@
-/** BLAKE2s (RFC 7693) of messages of 64 bytes by rowHash.wat, four at a time: a row of 15 words, and one that says which. */
+/**
+ * BLAKE2s (RFC 7693) of 64-byte messages, four at a time, using rowHash.wat. A message is a 15-word row
+ * followed by its index.
+ */
 
 import { ROW_HASH_KERNEL } from "../../kernels/rowHashBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../../kernels/wasmModule.ts";

@@ -1,4 +1,4 @@
-/** A network's files in one format; the card comes with every one of them. */
+/** Exports a network in one format, together with its model card. */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import { hasCode } from "../../../crypto/error.ts";

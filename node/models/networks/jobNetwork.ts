@@ -1,4 +1,7 @@
-/** A job's network or regression: the common one, several where the job is clustered, and this organization's own. */
+/**
+ * A job's neural network or regression model: the global model (one per cluster in clustered jobs) and this
+ * organization's personal model.
+ */
 
 import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../crypto/error.ts";

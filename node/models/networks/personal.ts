@@ -1,4 +1,4 @@
-/** The organization's own model of a job, read out of what the organization keeps for itself. */
+/** Reads an organization's personal model from its local job state. */
 import { withExactItem } from "../../../src/catalog/disclosureText.ts";
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";

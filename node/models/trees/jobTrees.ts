@@ -1,4 +1,7 @@
-/** A job's explainable boosting machine or boosted trees. Whatever decodes all trees is done on a worker thread. */
+/**
+ * A job's explainable boosting machine or boosted trees. Operations that decode all trees run on a worker
+ * thread.
+ */
 
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
@@ -74,6 +77,6 @@ export class JobTrees implements JobModel {
 
 	#noPersonal(): Error {
 		const { jobId, spec } = this.#source;
-		return noPersonalModel(jobId, `${spec.model.kind} trains one model for all; leave out --personal`);
+		return noPersonalModel(jobId, `${spec.model.kind} trains a single global model; omit --personal`);
 	}
 }

@@ -1,4 +1,4 @@
-/** What a worker thread does with a stored model for tables: its files, its card with the explanation, predictions. */
+/** Worker tasks for a stored tree model: exports, the model card with its explanation, and predictions. */
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";

@@ -1,4 +1,7 @@
-/** Draws the beacons of jobs by the federation's key, and helps others to, once a beacon's time has come here. */
+/**
+ * Evaluates job beacons with the federation's key. This node contributes its share only once it considers the
+ * beacon due.
+ */
 import { EventEmitter, once } from "node:events";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";

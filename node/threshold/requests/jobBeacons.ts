@@ -1,4 +1,7 @@
-/** Public randomness for jobs, from the federation's key: nobody chooses it, and nobody knows it before its time. */
+/**
+ * The interface to job beacons: public randomness from the federation's key that cannot be biased or learned
+ * early.
+ */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** What the federation's key is used for at this node, while it is a member: signatures and openings. */
+/** Connects the uses of the federation's key on a member node: signatures, decryptions and beacons. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { CurrentKey, HeldRequest, Verdict } from "../../../protocols/threshold/requests/index.ts";

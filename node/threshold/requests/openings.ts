@@ -1,6 +1,6 @@
 /**
- * Opening what was sealed to the federation: this organization's own requests, and its say in those of others. Each
- * agreement is written down before this node's part leaves.
+ * Threshold decryption of files encrypted to the federation: this organization's requests, and its decisions
+ * on other members' requests. Each approval is persisted before the decryption share is sent.
  */
 import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";

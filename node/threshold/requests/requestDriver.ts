@@ -1,4 +1,7 @@
-/** Runs the protocol of key uses over the federation's network, and gives each own request's result to who asked. */
+/**
+ * Runs the key request protocol over the federation's network, and returns the result of each local request
+ * to its caller.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";

@@ -1,6 +1,6 @@
 /**
- * The federation's signatures: under every decided version of its charter, and under the model of every job that is
- * over. Members ask for what is missing in turn, so that there is one, and everybody keeps it.
+ * Collects the federation's signatures on every charter version and every released model. Members take turns
+ * requesting a missing signature, and all of them store the result.
  */
 import { z } from "zod";
 import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";

@@ -1,6 +1,7 @@
 /**
- * What a federation signs, as plain text: for people to read, `openssl` to verify, and `sha256sum --check` to compare
- * with the files it speaks of. A node signs only what it would have written itself, letter by letter.
+ * The statements that a federation signs. They are plain text, so that they can be read, verified with
+ * `openssl`, and compared to files with `sha256sum --check`. A node signs only a statement that is
+ * byte-identical to the one it would write, so this wording must never change.
  */
 import { type Charter, charterHashText } from "../../../protocols/federation/index.ts";
 

@@ -1,4 +1,7 @@
-/** What this organization has lent its share of the federation's key for: written down first, and shown to auditors. */
+/**
+ * The log of signatures and decryptions for which this organization used its key share. Entries are written
+ * before the share is used, and are visible to auditors.
+ */
 import { z } from "zod";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Collection, Store } from "../../store/index.ts";

@@ -1,6 +1,7 @@
 /**
- * A holder's signed answer, and the proof that it is wrong. An honest holder signs right answers alone, and for a
- * signature only with commitments among which it found its own: nobody can make it look guilty.
+ * Signed answers from holders, and proofs that an answer is invalid. An honest holder signs only valid
+ * answers, and produces a signature share only for a commitment list that includes its own, so it cannot be
+ * framed.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";

@@ -1,4 +1,4 @@
-/** The side of a holder: it answers what its organization has agreed to. */
+/** The holder's side of a key request. It answers only requests that its organization has allowed. */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";

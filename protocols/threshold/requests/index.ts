@@ -1,12 +1,12 @@
 /**
- * Uses of a federation's key: t holders sign, open or evaluate together what a member asks for.
+ * Threshold signing, decryption and beacon evaluation with the federation's key, on a member's request.
  *
  * @example
  * ```ts
  * const requests = new KeyRequests({ self, random: randomBytes });
  * carryOut(requests.setKey(keyring.current()));
  * const { id, effects } = requests.request({ kind: "signature", statement });
- * carryOut(effects); // later an output { kind: "done", id, result }
+ * carryOut(effects); // later outputs { kind: "done", id, result }
  * ```
  */
 export { provesWrongAnswer } from "./answers.ts";

@@ -1,8 +1,8 @@
 /**
- * Uses of a federation's key, as one member's state machine: its own requests, and what others ask of its share.
+ * One member's state machine for key requests, both its own and those addressed to its share.
  *
- * It writes nothing down. A holder's organization does so before it allows something; who asks begins anew after a
- * restart, and whoever had agreed agrees again.
+ * The machine persists nothing. The node persists an approval before it allows a request. After a restart,
+ * the requester starts over, and holders that had approved answer again.
  */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import {

@@ -1,4 +1,7 @@
-/** Wire messages between who asks for a use of the key and who holds a share of it: canonical CBOR, checked by schema. */
+/**
+ * Wire messages between a requester and the key's holders, encoded as canonical CBOR and validated on
+ * receipt.
+ */
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { MAX_MEMBERS } from "../../federation/charter/rules.ts";

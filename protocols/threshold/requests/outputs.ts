@@ -1,4 +1,4 @@
-/** What the protocol tells its node. */
+/** The outputs that the key request protocol reports to the node. */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { EffectCollector } from "../../effects.ts";
 import type { KeyRequestMessage } from "./messages.ts";

@@ -1,8 +1,9 @@
 /**
- * The side of who asks: one request, until t holders have answered rightly.
+ * The requester's side of one key request, which runs until t holders have answered correctly.
  *
- * All holders are asked at once and the first t answers count, so that a silent one costs nothing. A signature needs a
- * second step with the same t: who is silent or wrong there is left out of the next attempt.
+ * All holders are asked in parallel and the first t answers count, so a silent holder causes no delay. A
+ * signature needs a second round with the same t holders. A holder that is silent or wrong in that round is
+ * left out of the next attempt.
  */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";

@@ -1,4 +1,4 @@
-/** Parts of values that holders have told before this node wanted them. They are checked when it does. */
+/** Buffers beacon shares that arrive before this node requests the value. They are verified when it does. */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { MessageOf } from "./messages.ts";

@@ -1,4 +1,4 @@
-/** What holders of a federation's key can be asked for. */
+/** The operations that a member can request from the key's holders. */
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";

@@ -1,7 +1,7 @@
 /**
- * Oblivious transfer of keys: one side has pairs of them, the other learns one of each pair, and the first does not know
- * which. A Diffie-Hellman exchange a pair on ristretto255 (Chou and Orlandi 2015, eprint 2015/267), which few pairs can
- * afford; correlatedTransfer.ts makes millions of them.
+ * Base oblivious transfer (OT) of keys, with one Diffie-Hellman exchange on ristretto255 per pair (Chou and
+ * Orlandi 2015, eprint 2015/267). The receiver learns one key of each pair, and the sender does not learn
+ * which. Base OTs are expensive; correlatedTransfer.ts extends a few of them to millions.
  */
 import { AlthingError } from "../../../error.ts";
 import { hashFields } from "../../../primitives/hash.ts";

@@ -1,11 +1,11 @@
 /**
- * Labels by oblivious transfer, millions of them from 128 keys (Ishai, Kilian, Nissim and Petrank 2003): the receiver gets a
- * row t for each of its bits x, the sender gets q = t ^ x d, d being the secret that all its labels differ by. So q is the
- * label for 0, and t the one that the bit stands for, without another message.
+ * Correlated OT extension from 128 base OTs (IKNP: Ishai, Kilian, Nissim and Petrank 2003). For each choice
+ * bit x, the receiver gets a row t and the sender gets q = t ^ x d, where d is the sender's secret offset.
+ * Thus q is the label for 0 and t is the label for x, with no further message.
  *
- * A receiver that puts different bits into different columns would learn d bit by bit: a linear hash of each column tells,
- * under a key that follows from what the receiver has sent (as in Roy 2022, eprint 2022/192). The hashes are masked by the
- * columns' last 128 bits, which are good for nothing else.
+ * A receiver that used different choice bits in different columns could learn d bit by bit. A consistency
+ * check detects this with a linear hash of each column, keyed by the receiver's message (as in Roy 2022,
+ * eprint 2022/192). The last 128 bits of each column mask the hash and are then discarded.
  */
 import { createCipheriv, createSecretKey, type KeyObject } from "node:crypto";
 import { equalWords } from "../../../encoding/cbor.ts";

@@ -1,4 +1,4 @@
-/** Turns columns of bits into rows, by transposition.wat. */
+/** Bit matrix transposition, using transposition.wat. */
 
 import { TRANSPOSITION_KERNEL } from "../../../kernels/transpositionBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../../../kernels/wasmModule.ts";

@@ -145,7 +145,9 @@ describe("the memory of a garbled circuit", () => {
 	it("is refused where there is not enough", () => {
 		const circuit = new BooleanCircuitBuilder();
 		circuit.output("all", [circuit.input(2 ** 29)]);
-		expect(() => new Evaluation(circuit.build(), new Uint8Array(16))).toThrow(/8192 MiB .* Split the computation/);
+		expect(() => new Evaluation(circuit.build(), new Uint8Array(16))).toThrow(
+			/8192 MiB .* Split the computation/,
+		);
 	});
 });
 

@@ -164,9 +164,7 @@ describe("pseudorandom sharing", () => {
 			}),
 			{ numRuns: 30 },
 		);
-		expect(() => sharings(FIELDS.p61, 3, 1)[0]!.integers(1, 30)).toThrow(
-			/too small to mask 30-bit integers/,
-		);
+		expect(() => sharings(FIELDS.p61, 3, 1)[0]!.integers(1, 30)).toThrow(/too small to mask 30-bit integers/);
 	});
 
 	test("divides signed integers by powers of two, right on average", () => {
