@@ -289,7 +289,7 @@ describe("vertical trees among nodes", () => {
 		expect([predictions.length, unmatched]).toEqual([RECORDS, 10]);
 		expect(right.length / RECORDS).toBeGreaterThan(0.8);
 		expect((await predict(...files.slice(1))).stderr).toMatch(/each of the model's 3 parts/);
-		expect((await predict(join(fleet.node(0).directory, "people.csv"))).stderr).toMatch(/holds no scores/);
+		expect((await predict(join(fleet.node(0).directory, "people.csv"))).stderr).toMatch(/contains no scores/);
 	});
 
 	it("score a file with decimal commas the same, and heed the format flags", {

@@ -1,4 +1,4 @@
-/** `althing psi` */
+/** `althing psi`: builds a private set intersection job from flags, submits it and prints the result. */
 
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -10,8 +10,8 @@ import { ACCEPT_KEYS, keyReportText, reviewKeys } from "../data/keyReport.ts";
 import { jobResultText } from "../jobs/resultText.ts";
 
 const EXAMPLES = `
-All organizations have added their records under one name, each with a key column.
-For keys of several fields and for multi-pass matching, use a job file: althing job submit configs/jobs/psi.yaml
+Each organization must first register its records under the same dataset name, with a key column.
+For multi-field keys or multi-pass matching, use a job file: althing job submit configs/jobs/psi.yaml
 
 Examples:
   althing psi --data patients
@@ -47,53 +47,55 @@ export function registerPsi(program: Command, bind: Bind): void {
 	bind<PsiOptions>(
 		program
 			.command("psi")
-			.description(
-				"find the records that this organization and another one, or several, have in common, and nothing of the others",
-			)
-			.requiredOption("--data <set>", "name of the data set at all of them")
+			.description("find the records shared with other organizations by private set intersection (PSI)")
+			.requiredOption("--data <set>", "dataset name, the same at every organization")
 			.option(
 				"--with <organization...>",
-				"names or peer ids; needed in federations of more than two. Of several, what all have is common",
+				"names or peer IDs of the other parties; required if the federation has more than two members",
 			)
 			.option(
 				"--at-least <count>",
-				"among several: each learns which of its own records at least so many have, counting itself",
+				"multi-party: each party learns which of its records are held by at least this many, itself included",
 				parseInteger,
 			)
 			.addOption(
-				new Option("--tell <who>", "who learns the common records")
+				new Option("--tell <who>", "who learns the intersection")
 					.choices(["both", "us", "them"])
 					.default("both"),
 			)
 			.option(
 				"--published",
-				"the other's list is long and stays the same: it is sent once, encoded, and asked about in this job and later ones",
+				"query the other party's large, static set, which is encoded and sent once, then reused by later jobs",
 			)
-			.option("--count", "tell only how many there are")
-			.option("--sum <column>", "tell only the sum of this column over them")
-			.option("--largest <value>", "with --sum: public; larger values count as this one", parsePositive)
-			.option("--theirs", "with --sum: the column is the other organization's")
+			.option("--count", "reveal only the size of the intersection")
+			.option("--sum <column>", "reveal only this column's sum over the intersection")
 			.option(
-				"--epsilon <epsilon>",
-				"with --count or --sum: noise that keeps this privacy loss",
+				"--largest <value>",
+				"with --sum: public upper bound to which values are clamped",
 				parsePositive,
 			)
-			.option("--delta <delta>", "with --epsilon; 1e-6 by default", parsePositive, 1e-6)
+			.option("--theirs", "with --sum: the column belongs to the other organization")
+			.option(
+				"--epsilon <epsilon>",
+				"with --count or --sum: add noise for differential privacy at this epsilon",
+				parsePositive,
+			)
+			.option("--delta <delta>", "with --epsilon: delta of the guarantee", parsePositive, 1e-6)
 			.option(
 				"--maximum-records <count>",
-				"public: no organization has more records than this; 1000000 by default",
+				"public bound on any organization's record count (default: 1000000)",
 				parseInteger,
 			)
 			.option(
 				"--maximum-keys-queried <count>",
-				"public: most keys on the padded list of an organization that learns the result; approvers see this number",
+				"public bound on the padded key list of a party that learns the result; approvers see this number",
 				parseInteger,
 			)
-			.option("--ignore-leading-zeros", "read the key 00123 as 123")
-			.option("--ignore-separators", "read the keys 12-345, 123-45 and 12345 as the same")
-			.option("--check", "only show how the keys here are read; nothing is proposed")
+			.option("--ignore-leading-zeros", "treat the keys 00123 and 123 as equal")
+			.option("--ignore-separators", "treat the keys 12-345, 123-45 and 12345 as equal")
+			.option("--check", "show how local keys are parsed, without submitting a job")
 			.option(...ACCEPT_KEYS)
-			.option("--timeout <seconds>", "wait no longer; exit code 7", parsePositive)
+			.option("--timeout <seconds>", "stop waiting after this long, with exit code 7", parsePositive)
 			.addHelpText("after", EXAMPLES),
 		(session, _, options) => intersect(session, options),
 	);
@@ -120,7 +122,7 @@ async function intersect(session: Session, options: PsiOptions): Promise<Outcome
 		);
 	out.result({ job: id, ...(answer === undefined ? {} : { answer }) }, () =>
 		answer === undefined
-			? "Done; the other organization alone learns the result."
+			? "Done. Only the other organization learns the result."
 			: jobResultText(detail, out),
 	);
 	return exitCodes.ok;
@@ -130,7 +132,7 @@ async function checkKeys({ client, out }: Session, spec: JsonObject): Promise<Ou
 	const answer = await (await client()).call("job.keys", { spec });
 	out.result(answer, ({ keys }) =>
 		keys === undefined
-			? "No report: there is no such dataset with a key column here, or your role is not admin."
+			? "No report. Either this node has no such dataset with a key column, or your role is not admin."
 			: keyReportText(keys),
 	);
 	return answer.keys?.isUsable === true ? exitCodes.ok : exitCodes.refused;
@@ -150,7 +152,10 @@ interface Member {
 	readonly self: boolean;
 }
 
-/** The job that the options stand for. @throws AlthingError `usage.invalid` where they do not name other members */
+/**
+ * Returns the job specification that the options describe.
+ * @throws AlthingError `usage.invalid` if they conflict or do not name other members
+ */
 export function psiSpecOf(
 	options: PsiOptions,
 	{ members, corruption }: { readonly members: readonly Member[]; readonly corruption: number },
@@ -170,7 +175,7 @@ export function psiSpecOf(
 		const names = others.map(({ organization }) => organization);
 		throw new AlthingError(
 			"usage.invalid",
-			`Name one other organization by --with: ${names.join(", ")}. Several find what all have. Where two have one name, take the peer id.`,
+			`Name one or more other organizations with --with: ${names.join(", ")}. If two share a name, use the peer ID.`,
 			{ option: "--with" },
 		);
 	}
@@ -182,12 +187,12 @@ export function psiSpecOf(
 	if (atLeast !== undefined && (atLeast < 2 || atLeast > compared.length || compared.length < 3))
 		throw new AlthingError(
 			"usage.invalid",
-			`--at-least goes with two other organizations or more under --with, and is 2 to ${Math.max(3, compared.length)}, this one included.`,
+			`--at-least requires two or more organizations in --with, and must be from 2 to ${Math.max(3, compared.length)}, counting this one.`,
 			{ option: "--at-least" },
 		);
 	const isPublished = options.published === true;
 	const to = { both: compared, us: [own.peer], them: compared.slice(1) }[isPublished ? "us" : tell];
-	// Who may cheat has to prove that it does not.
+	// If the charter assumes corrupt members, use the protocol with proofs of correct behavior.
 	const ofTwo = corruption > 0 && kind === "records" ? "ristretto255" : "x25519";
 	return {
 		name: "common-records",
@@ -213,7 +218,7 @@ export function psiSpecOf(
 	};
 }
 
-/** What does not go together. */
+/** Returns the first conflict among the options, if any. */
 function problemOf({
 	published,
 	tell,
@@ -226,20 +231,21 @@ function problemOf({
 	if (published === true && (count === true || sum !== undefined || tell === "them"))
 		return {
 			option: "--published",
-			message: "A published list is asked for common records, and this organization learns them.",
+			message:
+				"--published reveals the matching records to this organization. It cannot be combined with --count, --sum or --tell them.",
 		};
 	if (count === true && sum !== undefined)
-		return { option: "--sum", message: "Ask for --count or for --sum: each is a comparison of its own." };
+		return { option: "--sum", message: "Choose either --count or --sum. Each requires a separate job." };
 	if (epsilon !== undefined && count !== true && sum === undefined)
 		return {
 			option: "--epsilon",
-			message: "Common records are told exactly; --epsilon goes with --count or --sum.",
+			message: "--epsilon requires --count or --sum, because matching records are revealed exactly.",
 		};
 	if ((sum === undefined) !== (largest === undefined) || (theirs === true && sum === undefined))
 		return {
 			option: "--largest",
 			message:
-				"--sum takes --largest, a public bound on the column's values; --largest and --theirs go with --sum.",
+				"--sum requires --largest, a public bound on the column's values. --largest and --theirs require --sum.",
 		};
 	return undefined;
 }

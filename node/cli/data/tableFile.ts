@@ -7,7 +7,7 @@ import { examined, openLocation } from "../../data/sources/openLocation.ts";
 const READING = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 8 };
 
 export interface RowsOptions {
-	/** Of a workbook. */
+	/** The sheet to read, if the file is a workbook. */
 	readonly sheet?: string | undefined;
 	readonly stated?: StatedFormats | undefined;
 	/** Receives what the operator should know about how the file was read. */

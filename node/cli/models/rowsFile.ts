@@ -1,4 +1,4 @@
-/** Reads records for predictions, in any number: any file that can be registered, rows without a header, or JSON. */
+/** Reads any number of records for prediction, from a data file, headerless rows or JSON. */
 import { createReadStream } from "node:fs";
 import { open, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -25,7 +25,7 @@ const MAX_JSON_MIB = 256;
 /** Starts a pass over the rows, in blocks. */
 type Pass = () => AsyncIterable<PredictedRow[]> | Iterable<PredictedRow[]>;
 
-/** Rows that a model can take, all of them checked. */
+/** Validated input rows for a model. */
 export interface CheckedRows {
 	readonly count: number;
 	readonly blocks: Pass;
@@ -105,7 +105,7 @@ async function passOf(
 	const names = columnsOf(description.features).map(({ name }) => `"${name.replaceAll('"', '""')}"`);
 	const cells = first.split(separatorIn(first)).length;
 	if (isNumbers(first) && cells !== names.length)
-		throw invalid(path, `has ${cells} cells in its first row, and the model takes ${names.length} columns`);
+		throw invalid(path, `has ${cells} cells in its first row, but the model expects ${names.length} columns`);
 	const copy = join(folder, WITH_HEADER);
 	await writeFile(copy, textBelow(names.join(separatorIn(first)), path, start), { mode: 0o600 });
 	return tablePass(copy, folder, description, options);

@@ -1,4 +1,7 @@
-/** Predictions of vertical trees: each organization scores a file of its own, and the scores are joined by key. */
+/**
+ * Inference with vertical boosted trees: each organization scores its own file, and the scores are joined by
+ * key.
+ */
 
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
@@ -46,7 +49,7 @@ function modelOf(job: JobDetail): VerticalTreesModel {
 	if (model !== undefined) return model;
 	throw new AlthingError(
 		"usage.invalid",
-		`Job ${job.name} is not a completed job of vertical trees in which this organization took part.`,
+		`Job ${job.name} is not a completed vertical boosted trees job in which this organization participated.`,
 	);
 }
 
@@ -64,7 +67,10 @@ export async function scoreFile(
 	const { parts, intercept } = modelOf(job);
 	const part = parts[number - 1];
 	if (part === undefined)
-		throw new AlthingError("usage.invalid", `--part is from 1 to ${parts.length}: see althing job show.`);
+		throw new AlthingError(
+			"usage.invalid",
+			`--part must be from 1 to ${parts.length}. See althing job show.`,
+		);
 	const { key, ...unkeyed } = part.description;
 	const description = { ...unlabelled(unkeyed), key };
 	const stated = await formatsOf?.(part.description);
@@ -100,7 +106,7 @@ export async function predictFromScores(
 	if (files.length !== parts.length || !parts.every((_, i) => files.some(({ part }) => part === i + 1)))
 		throw new AlthingError(
 			"usage.invalid",
-			`Give one file of scores for each of the model's ${parts.length} parts.`,
+			`Pass one score file for each of the model's ${parts.length} parts.`,
 		);
 	const { keys } = alignmentOf(verticalTreesSchema.parse(job.spec));
 	const byKey = files.map(({ records }) => Map.groupBy(records, ({ key }) => normalizedKey(key, keys)));
@@ -134,7 +140,7 @@ async function readScores(path: string, jobId: string, outputs: number): Promise
 		// A parser's message would quote the records.
 		throw new AlthingError(
 			"usage.invalid_file",
-			`${path} holds no scores of this job: write it with althing vertical score.`,
+			`${path} contains no scores for this job. Create it with althing vertical score.`,
 			{ path },
 		);
 	}

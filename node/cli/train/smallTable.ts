@@ -1,6 +1,7 @@
 /**
- * The way through for a file whose schema cannot be measured: prompts on a terminal, otherwise a schema file to complete.
- * Exact counts only decide here whether to stop before any charge, and which kind of column is suggested.
+ * Handles a file that is too small for private schema estimation: prompts on a terminal, and otherwise writes
+ * a schema template. Exact counts only decide whether to stop before any charge and which column kinds to
+ * suggest.
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";

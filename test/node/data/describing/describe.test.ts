@@ -137,20 +137,20 @@ describe("althing data describe", () => {
 		const answers: [RegExp, string][] = [
 			[/becomes public/, ""],
 			[/which column is the label\? \[outcome\]/, "ward 7"],
-			[/cannot be used/, ""],
+			[/invalid answer/, ""],
 			[/outcome: all classes/, "home, died"],
 			[/id: .*\[ignore\]/, ""],
 			[/weight_kg: .*\[number\]/, ""],
 			[/unit\? \[kg\]/, ""],
-			[/least and largest/, "250 0"],
-			[/cannot be used/, "0 250"],
-			[/stands for them/, "75"],
+			[/minimum and maximum/, "250 0"],
+			[/invalid answer/, "0 250"],
+			[/to fill them with/, "75"],
 			[/ward: .*\[category\]/, ""],
 			[/list of categories/, "surgery,medicine , surgery"],
 			[/smoker: /, ""],
-			[/stands for them/, ""],
+			[/to fill them with/, ""],
 			[/born: /, ""],
-			[/first and last date/, "1900-01-01 2030-12-31"],
+			[/earliest and latest date/, "1900-01-01 2030-12-31"],
 		];
 		const asked = [...answers];
 		const choice = await askDescription("stays", looks, async (question) => {
