@@ -50,7 +50,7 @@ type Params<Method extends keyof TrainService> = Parameters<TrainService[Method]
 type Measurement = Params<"charge">["measurement"];
 
 const MECHANISM = "discrete Gaussian with thresholds";
-/** More counts than any measurement adds noise to. */
+/** An upper bound on the number of noisy counts in a measurement. */
 const MAX_COUNTS = 1e9;
 const DRAFT = "draft";
 
@@ -137,7 +137,7 @@ export class TrainAccounts implements TrainService {
 			...(measurement === undefined ? [] : costsOfMeasurement(measurement)),
 			...(queryEpsilon === undefined ? [] : this.#costsOfQuery(queryEpsilon)),
 		];
-		// Each round charges the tail of its sample, and far less for its sampler, to delta.
+		// Each round charges delta for the tail of its sample size, and far less for its noise sampler.
 		const extraDelta = 2 * SAMPLE_TAIL * traitsOf(spec).rounds;
 		const job = (await plan(spec, participation)).total.map((cost) => ({ ...cost, extraDelta }));
 		const asked = { dataset, jobId: DRAFT, at };
@@ -153,7 +153,7 @@ export class TrainAccounts implements TrainService {
 		const id = `schema-${toHex(randomBytes(8))}`;
 		const costs = costsOfMeasurement(measurement);
 		await budgets.chargeForGood(dataset, id, caller, costs);
-		// As with queries, a given noise is stated at this delta.
+		// As for queries, a noise level is reported as epsilon at this delta.
 		const delta = 1e-6;
 		const epsilon = gaussianEpsilon(measurement.noiseMultiplier, delta);
 		for (const { partition, event } of costs) {

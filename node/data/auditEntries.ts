@@ -9,10 +9,10 @@ import type { DatasetSchema } from "../../src/data/schema.ts";
 import { publicSizes } from "./publicSize.ts";
 import type { RegisteredDataset } from "./registered.ts";
 
-/** Of wider data, such as images or genes, the rest is counted. */
+/** Further columns, as in image or gene data, are only counted. */
 const MAX_COLUMNS = 256;
 
-/** @param since when it was added, for one that is older than the log */
+/** @param since the registration time of a dataset that predates the log */
 export function dataAdded(
 	dataset: RegisteredDataset,
 	{ actor, since }: { readonly actor?: string | undefined; readonly since?: string },
@@ -26,7 +26,7 @@ export function dataAdded(
 	};
 }
 
-/** @param description by which the records are read, where it is not the data set's own */
+/** @param description the schema used for reading, if it differs from the dataset's own */
 export function dataUsed(
 	dataset: RegisteredDataset,
 	use: FactsOf<"data.used">["use"],
@@ -43,7 +43,7 @@ export function dataUsed(
 
 function extentOf(dataset: RegisteredDataset, { key, label, features } = dataset.description) {
 	const { trainingRows, heldOutRows } = publicSizes(dataset);
-	// From the description alone: in a file without a header, the first line is a record.
+	// Names come only from the schema, because the first line of a headerless file is a record.
 	const named = [
 		...keyColumnsOf({ key }),
 		...(label.kind === "none" ? [] : [label.column]),

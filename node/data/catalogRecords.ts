@@ -7,7 +7,7 @@ import type { Dataset } from "../../src/data/dataset.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { openLocation } from "./sources/openLocation.ts";
 
-/** The package's data/, seen from this file, or in a build from dist/. */
+/** The package's data/ folder, relative to this file or to dist/. */
 export const SHIPPED_FOLDER = join(
 	import.meta.dirname,
 	import.meta.url.endsWith(".js") ? ".." : "../..",
@@ -17,9 +17,9 @@ export const SHIPPED_FOLDER = join(
 const LIMITS = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 0 };
 
 /**
- * A shipped data set as its files hold it; bring it into shape with `prepare`.
- * @param folder path of the project's data folder
- * @throws AlthingError `data.unknown_dataset`, or what reading throws
+ * Loads a bundled dataset as unscaled codes. Use `prepare` to encode it.
+ * @param folder path of the package's data folder
+ * @throws AlthingError `data.unknown_dataset`, or a read error
  */
 export async function loadCatalogDataset(name: string, folder: string): Promise<Dataset> {
 	const found = catalog.get(name);

@@ -10,7 +10,7 @@ import type { JsonObject } from "../api/common.ts";
 import type { Dataset, DatasetDetail } from "../api/data/datasets.ts";
 import { locationOf, type RegisteredDataset, trainerOf } from "./registered.ts";
 
-/** The capacity is for the RPC layer, which derives from it what a data scientist sees. */
+/** Returns the summary view. The RPC layer uses `capacity` to derive the sizes that a data scientist sees. */
 export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacity?: number } {
 	const { label, features } = dataset.description;
 	const location = locationOf(dataset);
@@ -31,13 +31,15 @@ export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacit
 	};
 }
 
-/** @param about.summary exact counts: for the operator alone */
+/** @param about.summary exact counts, for the operator only */
 export function detailOf(
 	dataset: RegisteredDataset,
 	about: {
 		readonly summary?: DataSummary | undefined;
 		readonly jobs: readonly string[];
-		/** Why it shares an account stays hidden: one record decides between an exact copy and an overlap. */
+		/**
+		 * Hides why an account is shared, because a single record can distinguish an exact copy from an overlap.
+		 */
 		readonly isForDataScientist?: boolean;
 		/** The formats that were found depend on the records. */
 		readonly isForOperator?: boolean;
@@ -48,7 +50,7 @@ export function detailOf(
 	const { label, key } = dataset.description;
 	const formats = about.isForOperator ? locationOf(dataset)?.formats : undefined;
 	const stated = about.isForOperator ? dataset.stated : statedForOthers(dataset);
-	// A built-in description belongs to files whose order is known.
+	// Files with a built-in schema have a known column order.
 	const byPlace = dataset.source === "inline" ? placeWarning(dataset.description) : undefined;
 	const warnings = [
 		...(byPlace === undefined ? [] : [byPlace]),
@@ -75,8 +77,9 @@ export function detailOf(
 }
 
 /**
- * `althing train` states the formats that rest on few records, which would reveal these records. It does so only for
- * the label and for columns with `unreadable: missing`, so their decimal marks and date formats are left out.
+ * Returns the declared formats that other roles may see. `althing train` declares formats inferred from few
+ * records, which would reveal those records. It does so only for the label and for columns with `unreadable:
+ * missing`, so their decimal marks and date formats are omitted.
  */
 function statedForOthers({ stated = {}, description }: RegisteredDataset): StatedFormats | undefined {
 	const strict = columnsOf(description.features).filter((column) => !isLenient(column));

@@ -54,45 +54,45 @@ interface NewDataset extends BudgetOverride, StatedFormats {
 	readonly name: string;
 	readonly path: string;
 	readonly description: string | Record<string, unknown>;
-	/** Read it in passes whatever its size. */
+	/** Stream the dataset regardless of its size. */
 	readonly stream?: boolean | undefined;
 	readonly table?: string | undefined;
 	readonly credentials?: string | undefined;
 	readonly sheet?: string | undefined;
-	/** Records that it has at most, as others may learn of it. */
+	/** A public upper bound on the number of records. */
 	readonly capacity?: number | undefined;
-	/** It is de-identified by HIPAA's safe harbor: jobs for which that is not enough say so. */
+	/** The dataset is de-identified under HIPAA Safe Harbor. Jobs that need more than that report it. */
 	readonly safeHarbor?: boolean | undefined;
-	/** Register it although its values do not look like what the description says. */
+	/** Register the dataset even if its values look inconsistent with the schema. */
 	readonly accept?: boolean | undefined;
 }
 
 interface Reading {
 	readonly unread: UnreadDataset;
-	/** Null while it is read. */
+	/** Null while the first pass is running. */
 	error: unknown;
 }
 
-/** Registrations that take longer answer before they are done. */
+/** A registration that takes longer than this continues in the background. */
 const ANSWER_AFTER_MS = 20_000;
 
 export class Datasets implements DataService {
 	readonly #collection: Collection<RegisteredDataset>;
 	readonly #audit: AuditLog;
 	readonly #known = new Map<string, RegisteredDataset>();
-	/** By their former names: what was spent on their records is not forgotten. */
+	/** Removed datasets by name, kept so that their spent budget is not forgotten. */
 	readonly #removed = new Map<string, RegisteredDataset>();
 	readonly #openAccount: OpenAccount;
 	readonly #jobsOf: (dataset: string) => string[];
 	readonly #streaming: StreamingConfig;
 	readonly #trainers: () => Trainers;
 	readonly streams = new DataStreams();
-	/** Data sets that are being read for the first time, or could not be. */
+	/** Datasets whose first pass is running or has failed. */
 	readonly #reading = new Map<string, Reading>();
-	/** What the last reading found; exact, so for nobody but the operator. */
+	/** Results of the first pass. They are exact, so only the operator may see them. */
 	readonly #summaries = new Map<string, DataSummary>();
 	readonly #index: RecordIndex;
-	/** Jobs on one data set share their records. */
+	/** Jobs on the same dataset share one copy of its records. */
 	readonly #shared = new SharedWhileHeld<SplitDataset>();
 
 	private constructor(
@@ -112,7 +112,7 @@ export class Datasets implements DataService {
 		this.#index = new RecordIndex({ store, streams: this.streams, registered: this.#registered, sourceOf });
 	}
 
-	/** @param openAccount gives a new data set its privacy budget, and returns whose account that is */
+	/** @param openAccount opens or finds a new dataset's budget account, and returns the account's name */
 	static async open(
 		store: Store,
 		openAccount: OpenAccount,
@@ -124,7 +124,8 @@ export class Datasets implements DataService {
 		for await (const [key, dataset] of datasets.#collection.entries()) {
 			(key === dataset.name ? datasets.#known : datasets.#removed).set(dataset.name, dataset);
 		}
-		// Now, before an operator edits the files. After a failure, the next registration tries again and reports it.
+		// Sketch older datasets before the operator can edit their files. After a failure, the next registration
+		// retries and reports it.
 		datasets.#index.inTurn(() => datasets.#index.complete()).catch(() => {});
 		return datasets;
 	}
@@ -146,14 +147,14 @@ export class Datasets implements DataService {
 		return dataset;
 	}
 
-	/** Training records over all data sets, as this organization declares them. */
+	/** Returns the public number of training records over all datasets. */
 	totalRecords(): number {
 		return [...this.#known.values()].reduce((sum, dataset) => sum + publicSizes(dataset).trainingRows, 0);
 	}
 
 	/**
-	 * Registers a data set after reading all of it once. For a large one that can take hours: after
-	 * {@link ANSWER_AFTER_MS} the answer says that it is being read, and `show` tells how it went.
+	 * Registers a dataset after one full pass, which can take hours. After {@link ANSWER_AFTER_MS} it returns
+	 * with `reading` set, and `show` reports the outcome later.
 	 */
 	async add(params: NewDataset, context?: CallContext): Promise<DatasetDetail> {
 		const { name } = params;
@@ -169,7 +170,7 @@ export class Datasets implements DataService {
 			this.#reading.delete(name);
 			return this.#detail(added, summary);
 		});
-		// Kept for whoever asks how it went, if nobody waits any more.
+		// Keep the error for `show`, in case the caller has stopped waiting.
 		registered.catch((error: unknown) => {
 			reading.error = error;
 		});
@@ -186,9 +187,9 @@ export class Datasets implements DataService {
 	}
 
 	/**
-	 * Reads a file and opens or finds its budget account as {@link add} does, but registers no dataset: the records are
-	 * remembered as those of a removed one are.
-	 * @throws AlthingError `data.exists`, and what reading throws
+	 * Reads a file and assigns its budget account as {@link add} does, without registering it. Its records are
+	 * remembered like those of a removed dataset.
+	 * @throws AlthingError `data.exists`, or a read error
 	 */
 	async reserve(
 		params: Pick<NewDataset, "name" | "path" | "description" | "decimal" | "sheet" | keyof BudgetOverride>,
@@ -219,7 +220,7 @@ export class Datasets implements DataService {
 			source: typeof description === "string" ? description : "inline",
 			description: sharedSchema(schema),
 			...(Object.keys(stated).length === 0 ? {} : { stated }),
-			// A data set that was removed and comes back keeps its key: its records keep their partition, and their budget.
+			// A dataset that is added again keeps its split key, so its records keep their partition and budget.
 			splitKey: this.#removed.get(name)?.splitKey ?? randomBytes(32),
 			addedAt: new Date().toISOString(),
 			...(capacity === undefined ? {} : { capacity }),
@@ -301,18 +302,21 @@ export class Datasets implements DataService {
 		return this.#latest(name);
 	}
 
-	/** What the trainer that holds a data set's records does for jobs. */
+	/** The job interface of the trainers that hold datasets. */
 	get attachedJobs(): AttachedJobs {
 		return this.#trainers().jobs;
 	}
 
-	/** A data set's stream, if it is read in passes. */
+	/** Returns the stream of a streamed dataset, and undefined for any other. */
 	streamed(name: string): RegisteredStream | undefined {
 		const dataset = this.#known.get(name);
 		return dataset?.streamed === undefined ? undefined : this.#set(dataset);
 	}
 
-	/** For a pass over a data set, whether it is held in memory or not. @throws AlthingError `data.not_found` */
+	/**
+	 * Returns the input for a pass over any dataset, streamed or in memory.
+	 * @throws AlthingError `data.not_found`
+	 */
 	source(name: string): RegisteredStream {
 		return this.#set(this.require(name));
 	}
@@ -321,7 +325,7 @@ export class Datasets implements DataService {
 		const { path, splitKey, trainingRows, heldOutRows } = dataset;
 		const split = splitForPasses(dataset);
 		return {
-			// Their participation cycles hash the model inputs, which must stay as a resumed job has known them.
+			// Legacy participation cycles hash the model inputs, which must not change for a resumed job.
 			float32Codes: isLegacySplit(split),
 			location: locationOf(dataset) ?? { kind: "file", path },
 			settings: this.#streaming,
@@ -334,9 +338,9 @@ export class Datasets implements DataService {
 	}
 
 	/**
-	 * Both parts of a data set that fits in memory, as a model takes them. Read once for all that hold them.
-	 * @param description of the job
-	 * @throws AlthingError `data.not_found`, `data.changed` when the file is another than was registered
+	 * Returns the encoded training and test sets of an in-memory dataset. Concurrent users share one copy.
+	 * @param description the job's schema
+	 * @throws AlthingError `data.not_found`, `data.changed`
 	 */
 	async parts(
 		name: string,
@@ -351,8 +355,8 @@ export class Datasets implements DataService {
 	}
 
 	/**
-	 * All records of a data set that fits in memory, in the codes that `prepare` and queries take.
-	 * @throws AlthingError as {@link parts}; `data.duplicate_key` only `withKeys`
+	 * Returns all records of an in-memory dataset as unscaled codes, for `prepare` and queries.
+	 * @throws AlthingError as {@link parts}, and `data.duplicate_key` if `withKeys` is set
 	 */
 	async records(name: string, description?: DatasetSchema, { withKeys = false } = {}): Promise<CodedRecords> {
 		return this.streams.records(this.#set(this.require(name), description), withKeys);
@@ -365,8 +369,9 @@ export class Datasets implements DataService {
 	}
 
 	/**
-	 * A data set whose records are held in memory.
-	 * @throws AlthingError `data.not_found`, `data.cannot_stream` with what cannot be done in passes
+	 * Returns a dataset that is held in memory.
+	 * @param what the operation that requires it, for the error message
+	 * @throws AlthingError `data.not_found`, `data.cannot_stream`
 	 */
 	requireInMemory(name: string, what: string): RegisteredDataset {
 		const dataset = this.require(name);
@@ -378,7 +383,9 @@ export class Datasets implements DataService {
 		);
 	}
 
-	/** What a proposal is judged by: others learn of a refusal, so the numbers are public ones. */
+	/**
+	 * Returns the view used for job admission. Other members learn of refusals, so it has only public sizes.
+	 */
 	offered(name: string): (RegisteredDataset & { readonly stream?: StreamOffer }) | undefined {
 		const known = this.#known.get(name);
 		if (known === undefined) return undefined;
@@ -426,7 +433,7 @@ export class Datasets implements DataService {
 		this.#summaries.delete(params.name);
 	}
 
-	/** @param summary for the operator alone */
+	/** @param summary exact counts, for the operator only */
 	#detail(dataset: RegisteredDataset, summary?: DataSummary, context?: CallContext): DatasetDetail {
 		const isRead = this.#reading.has(dataset.name);
 		return detailOf(dataset, {
@@ -439,12 +446,12 @@ export class Datasets implements DataService {
 	}
 }
 
-/** A data set as it is shown while it is read for the first time. */
+/** Returns the placeholder shown during a dataset's first pass. */
 function beingRead(unread: UnreadDataset): RegisteredDataset {
 	return { ...unread, trainingRows: 0, heldOutRows: 0, columns: [] };
 }
 
-/** @throws AlthingError `data.unlikely_values` where a description that names its columns hardly means these */
+/** @throws AlthingError `data.unlikely_values` if a named column's values are inconsistent with the schema */
 function requireLikely(description: DatasetSchema, summary: DataSummary): void {
 	if ("count" in description.features) return;
 	const doubts = doubtful(summary);
@@ -456,7 +463,7 @@ function requireLikely(description: DatasetSchema, summary: DataSummary): void {
 	);
 }
 
-/** Where the split key of a removed data set is kept; no data set can have this name. */
+/** Returns the storage key of a removed dataset. It is not a valid dataset name. */
 function keyName(name: string): string {
 	return `removed/${name}`;
 }

@@ -44,7 +44,7 @@ interface TableReading extends ReadingContext {
 	readonly streams: DataStreams;
 	readonly settings: StreamingConfig;
 	readonly location: StreamedSet["location"];
-	/** Read it in passes whatever its size. */
+	/** Stream the dataset regardless of its size. */
 	readonly stream: boolean;
 }
 
@@ -55,7 +55,8 @@ interface HeldReading extends ReadingContext {
 }
 
 /**
- * Reads a file or table. An exact copy of another dataset takes that one's split, so each record is in one part.
+ * Reads a file or table. An exact copy of another dataset inherits its split, so that no record is on both
+ * sides.
  * @throws AlthingError `data.*`
  */
 export async function readTable(
@@ -121,7 +122,10 @@ export async function readHeld(
 	return { dataset, sketch: sketchOfDigests(sketchKey, digests), twin };
 }
 
-/** Held in memory, or read in passes: by what the records take there, or by the size of a text, unpacked. */
+/**
+ * Chooses between memory and streaming, by the decompressed size of a text file or the in-memory size of
+ * other formats.
+ */
 function placed(
 	{ location, columns, summary }: Surveyed,
 	stream: boolean,

@@ -16,7 +16,7 @@ function trainingRowsOf({ trainingRows, split }: Pick<RegisteredDataset, "traini
 	return split?.startsWith("cells/") ? Math.max(trainingRows, MAX_COUNTED_TRAINING_ROWS + 1) : trainingRows;
 }
 
-/** What the operator says, or the real numbers rounded; never less than there are. */
+/** Returns the declared capacity, or else the true sizes rounded up. */
 export function publicSizes(dataset: Sizes & Pick<RegisteredDataset, "capacity" | "split">): Sizes {
 	const { heldOutRows, capacity } = dataset;
 	if (capacity === undefined)
@@ -32,7 +32,7 @@ export function minPublicSize(dataset: Parameters<typeof publicSizes>[0]): numbe
 	return dataset.capacity ?? fewest(trainingRows) + fewest(heldOutRows);
 }
 
-/** @throws AlthingError `data.over_capacity`, for the operator who registers the set */
+/** @throws AlthingError `data.over_capacity`, with exact counts for the operator only */
 export function requireCapacity(dataset: RegisteredDataset): void {
 	const { heldOutRows, capacity } = dataset;
 	if (capacity === undefined) return;

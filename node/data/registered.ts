@@ -14,28 +14,28 @@ export const registeredSchema = z.strictObject({
 	/** Catalog name, or `inline`. */
 	source: z.string(),
 	description: datasetSchemaShape,
-	/** What the operator stated about the file's formats, in the schema or beside it. */
+	/** The formats that the operator declared, in the schema or on the command line. */
 	stated: statedFormatsSchema.optional(),
-	/** Key of the split into training and held-out records: secret, kept as long as the budget. */
+	/** The secret key of the train/test split. It is kept as long as the budget. */
 	splitKey: z.custom<Uint8Array>(
 		(value) => value instanceof Uint8Array && value.length === 32,
 		"must be 32 bytes",
 	),
 	/**
-	 * Its train/test split: `KIND/COLUMNS` with a kind of src/data/split/split.ts, or `scaled/SCHEMA`. Where it changes, a
-	 * record may have been in both parts.
+	 * The train/test split: `KIND/COLUMNS` with a kind from src/data/split/split.ts, or `scaled/SCHEMA`. If it
+	 * changes, a record may have been on both sides.
 	 */
 	split: z.string().optional(),
 	/** A digest of the raw codes: the same for the same records in any order, if their cells are spelled alike. */
 	content: z.string().optional(),
 	/** A digest of the canonical cells: the same in any file format too. Earlier releases stored none. */
 	fingerprint: z.string().optional(),
-	/** These two are of a file's or table's split, unless it is a legacy one: see `SurveyedSplit`. */
+	/** Present for files and tables without a legacy split. See `SurveyedSplit`. */
 	assignment: z.string().optional(),
 	repeatedRows: z.int().optional(),
 	/**
-	 * Random, and new whenever a split key is used for other content. An edited record may change its part, and the
-	 * node cannot tell it from a new one.
+	 * A random value, renewed whenever a split key is reused for different content. An edited record may change
+	 * sides, and the node cannot distinguish it from a new one.
 	 */
 	revision: z.string().optional(),
 	/** Its budget account, if that has another name. */
@@ -46,7 +46,7 @@ export const registeredSchema = z.strictObject({
 	uncompared: z.array(z.string()).optional(),
 	/** The operator chose its account with `--budget-of`. */
 	budgetChosen: z.literal(true).optional(),
-	/** Records that the operator says in public it has at most. */
+	/** The operator's public upper bound on the number of records. */
 	capacity: z.int().optional(),
 	/** Declared as de-identified by HIPAA's safe harbor. */
 	safeHarbor: z.literal(true).optional(),
@@ -54,19 +54,19 @@ export const registeredSchema = z.strictObject({
 	heldOutRows: z.int(),
 	columns: z.array(z.string()),
 	addedAt: z.string(),
-	/** Where the records are read from in passes; absent where they are held in memory. */
+	/** The location of a streamed dataset. */
 	streamed: locationSchema.optional(),
-	/** Where records that are held in memory are read from; absent where release 0.1 registered them. */
+	/** The location of an in-memory dataset. Absent if release 0.1 registered it. */
 	inMemory: locationSchema.optional(),
 });
 export type RegisteredDataset = z.infer<typeof registeredSchema>;
 
-/** How its records were dealt, also where release 0.1 did not say it. */
+/** Returns the name of the dataset's split, which release 0.1 did not store. */
 export function splitOf({ split, description }: Pick<RegisteredDataset, "split" | "description">): string {
 	return split ?? scaledSplit(description);
 }
 
-/** Names who is in which part: the split, its key, and the revision of the records. */
+/** Identifies the assignment of records to sides: the split, its key and the revision of the records. */
 export function dealingOf(
 	dataset: Pick<RegisteredDataset, "split" | "description" | "splitKey" | "revision">,
 ): string {
@@ -93,12 +93,12 @@ export function scaledSplit(description: DatasetSchema): string {
 	return `scaled/${toHex(hash).slice(0, 16)}`;
 }
 
-/** The trainer that holds the records, where one does. */
+/** Returns the name of the trainer that holds the records, if any. */
 export function trainerOf({ path }: Pick<RegisteredDataset, "path">): string | undefined {
 	return /^trainer:\/\/([a-z0-9-]+)$/.exec(path)?.[1];
 }
 
-/** Where its records are, whether they are held in memory or not. */
+/** Returns the location of a streamed or in-memory dataset. */
 export function locationOf({ streamed, inMemory }: RegisteredDataset): StreamedLocation | undefined {
 	return streamed ?? inMemory;
 }

@@ -17,7 +17,10 @@ export function newSplit({ capacity }: Declared): SplitKind {
 	return declared.trainingRows > MAX_COUNTED_TRAINING_ROWS ? "cells" : "occurrences";
 }
 
-/** A legacy split is kept, so that no record changes its part. That of release 0.1 ends with its schema. */
+/**
+ * Keeps a legacy split, so that no record changes sides. The split of release 0.1 lasts only as long as its
+ * schema.
+ */
 export function nextSplit(earlier: RegisteredDataset | undefined, added: Declared): SplitKind {
 	if (earlier !== undefined && splitOf(earlier) === scaledSplit(added.description)) return "scaled";
 	return earlier !== undefined && splitKind(earlier) === "raw" ? "raw" : newSplit(added);
@@ -61,8 +64,9 @@ export function twinOf(
 }
 
 /**
- * Gives a dataset that has taken over a split key its revision: the earlier one only if every record stays in its part.
- * @param earlier the registration whose key it has taken
+ * Sets the revision of a dataset that inherits a split key. The earlier revision is kept only if no record
+ * changes sides.
+ * @param earlier the registration whose key it inherits
  */
 export function revised(
 	dataset: RegisteredDataset,

@@ -19,32 +19,38 @@ import { trainTrees } from "./simulation/trees.ts";
 
 export interface Trial {
 	readonly spec: SimulatedJob;
-	/** Noise is sized for these, and all of the participants contribute. */
+	/** Noise is calibrated for this participation, and all participants contribute. */
 	readonly who: Participation;
-	/** Of all sites together, at most four fifths of the records. The job's public batch is fitted to them. */
+	/**
+	 * The total over all participants, at most four fifths of the records. The job's public batch size is
+	 * fitted to it.
+	 */
 	readonly trainingRecords: number;
-	/** Decides who gets which record, and the first parameters. Samples and noise are the system's, as at a node. */
+	/**
+	 * Determines the partition and the initial parameters. Sampling and noise use the system CSPRNG, as on a
+	 * node.
+	 */
 	readonly seed: number;
 }
 
-/** On the test records, which are the same for all trials of one seed and size. */
+/** Predictions on the test records, which are the same for all trials with one seed and size. */
 export interface TrialOutcome {
 	readonly task: Task;
 	/** [rows, outputs]: the probability of the second class, of each class, or the value in the label's unit. */
 	readonly predictions: Float32Array | Float64Array;
-	/** Places in the public list of classes, or values in the label's unit. */
+	/** Class indices, or values in the label's unit. */
 	readonly labels: Float32Array;
-	/** Where each stands among the records. */
+	/** The row index of each test record. */
 	readonly testRows: Int32Array;
-	/** Of a network. */
+	/** The parameters, if the model is a neural network. */
 	readonly parameters?: Float32Array;
 }
 
 /**
- * Takes as long as all sites' computing together: call it on a worker thread.
- * @param records in codes, as a source hands them out for the job's description
- * @throws AlthingError `analysis.too_few_records`, `learning.not_finite` where the model diverges, and what planning
- *   the job and preparing its records throw
+ * Runs one trial. It does the work of all participants, so call it on a worker thread.
+ * @param records unscaled codes under the job's schema
+ * @throws AlthingError `analysis.too_few_records`, `learning.not_finite` if the model diverges, or an error
+ *   from planning or encoding
  */
 export async function runTrial(trial: Trial, records: Dataset): Promise<TrialOutcome> {
 	const { who, trainingRecords, seed } = trial;
@@ -52,7 +58,7 @@ export async function runTrial(trial: Trial, records: Dataset): Promise<TrialOut
 	const { description } = spec.data;
 	const dealt = deal(records.rows, trainingRecords, who.participants, seed);
 	const prepared = (rows: Int32Array) => prepare(gather(records, rows), description);
-	// The rounds' own evaluations take time, and change the model only where they steer its noise.
+	// Per-round evaluation is slow, and affects the model only under an adaptive noise schedule.
 	const isSteered = "noiseSchedule" in spec.privacy && spec.privacy.noiseSchedule === "adaptive";
 	const sites = dealt.sites.map(({ train, heldOut }) => ({
 		train: prepared(train),

@@ -55,7 +55,10 @@ const nuclei: [number, number][] = [
 	] as [number, number][]),
 ];
 
-/** 48 word and 6 character frequencies in percent, clamped where a rate stops telling, and three run lengths of capitals. */
+/**
+ * 48 word and 6 character frequencies in percent, clamped where higher rates add no information, and three
+ * run lengths of capitals.
+ */
 const mail: [number, number][] = [
 	...Array.from({ length: 48 }, (): [number, number] => [0, 4]),
 	...Array.from({ length: 6 }, (): [number, number] => [0, 1]),

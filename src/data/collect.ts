@@ -14,9 +14,8 @@ import { changed, isLegacySplit, type Split } from "./split/split.ts";
 const BLOCK_ROWS = 2048;
 
 /**
- * Both parts, as a model takes them, in memory that threads share.
- * @param counts of the records when they were registered
- * @throws AlthingError `data.changed` when there are others, `data.pass_ended`
+ * Loads the encoded training and test sets into shared memory.
+ * @throws AlthingError `data.changed` if their sizes differ from those at registration, `data.pass_ended`
  */
 export async function collectParts(request: {
 	readonly source: RecordSource;
@@ -69,15 +68,15 @@ export async function collectParts(request: {
 	return isLegacySplit(split.kind) ? parts : { ...parts, train: { ...parts.train, lots } };
 }
 
-/** Threads read them without a copy. */
+/** Allocates floats that threads can read without copying. */
 export function sharedFloats(length: number): Float32Array {
 	return new Float32Array(new SharedArrayBuffer(length * Float32Array.BYTES_PER_ELEMENT));
 }
 
 /**
- * All records in their order, in the codes of features/featureEncoder.ts: for `prepare`, and for queries.
- * Without a `key`, no keys are collected or checked.
- * @throws AlthingError `data.duplicate_key`, unless the key is one that matches nobody, such as NA
+ * Loads all records in source order as unscaled codes (features/featureEncoder.ts), for `prepare` and
+ * queries. Keys are collected and checked only if `key` is given.
+ * @throws AlthingError `data.duplicate_key`, except for placeholder keys such as NA
  */
 export async function collectRecords(
 	source: RecordSource,

@@ -51,7 +51,7 @@ export function headerlessNames(description: DatasetSchema, count: number): read
 	return Array.from({ length: count }, (_, place) => positionalName(place));
 }
 
-/** The same records where nobody asks for labels and keys: to be predicted. Columns that have them may be there. */
+/** Returns the schema for prediction inputs, in which the label and key columns are optional and ignored. */
 export function unlabelled(description: DatasetSchema): DatasetSchema {
 	const { label, key, ignore = [], ...described } = description;
 	const others = [...(label.kind === "none" ? [] : [label.column]), ...keyColumnsOf({ key })];

@@ -10,11 +10,11 @@ import { type DatasetSchema, unknownLabel } from "./schema.ts";
 
 export interface ColumnChunk {
 	readonly rows: number;
-	/** Place of its first record in the source, where parts are read out of their order. */
+	/** The index of the chunk's first record in the source, if parts are read out of order. */
 	readonly first?: number;
 	/** One array per feature column, of the codes that features/featureEncoder.ts takes. */
 	readonly columns: readonly Float64Array[];
-	/** Numbers; or places in the public list of classes, -1 for a class outside it. NaN where missing. */
+	/** Numeric labels or class indices, with -1 for an unlisted class and NaN for a missing label. */
 	readonly labels: Float64Array;
 	/**
 	 * On request, the raw codes of all columns in the order of their names, for overlap sketches and the legacy `raw`
@@ -26,21 +26,24 @@ export interface ColumnChunk {
 	 * every file format and under every schema, and the train/test split hashes them (split.ts). NaN where missing.
 	 */
 	readonly cells?: readonly Float64Array[];
-	/** One for each record, where the description names a key column; empty where it is missing. */
+	/** One key per record, if the schema has a key. A missing key is empty. */
 	readonly keys?: readonly string[];
 	/** Only in a lazy pass: must be called for a row before any of its codes is read. */
 	readonly decode?: (row: number) => void;
 }
 
-/** Records that stand one after another in a source. */
+/** A contiguous range of records in a source. */
 export interface SourcePart {
 	readonly first: number;
 	readonly rows: number;
 }
 
-/** The cells of a source as texts, for finding out how they are written. */
+/** A source's cells as text, for format detection. */
 export interface SourceTexts {
-	/** Of JSON, whose numbers are read as texts: whether a column has one with a fraction. Reads the file once. */
+	/**
+	 * For JSON, whose numbers are read as text: whether a column has a typed fractional number. Reads the file
+	 * once.
+	 */
 	readonly hasTypedFractions?: ((place: number) => Promise<boolean>) | undefined;
 	/** All columns, in the order of the source. Typed numbers and dates have one notation. */
 	readonly columns: readonly {
@@ -64,11 +67,11 @@ export interface SourceTexts {
 	readonly linesOf?: LineFinder | undefined;
 }
 
-/** Something to read records from, in passes from the first record to the last. */
+/** A source of records that is read in sequential passes. */
 export interface RecordSource {
-	/** Names it in errors: a path or address, never with a credential. */
+	/** The name used in errors: a path or address, never a credential. */
 	readonly name: string;
-	/** Feature columns, in the order of the description; of the source where the description takes them by place. */
+	/** The feature columns in schema order, or in source order if the schema matches them by position. */
 	readonly columns: readonly string[];
 	/** All columns by name, in the order of a chunk's `raw`, where these are handed out. */
 	readonly allColumns?: readonly string[];
@@ -90,9 +93,9 @@ export interface RecordSource {
 	 * @throws AlthingError `data.unreadable`, `data.malformed`, `data.not_numeric`
 	 */
 	chunks(parts?: readonly SourcePart[], options?: { readonly lazy?: boolean }): AsyncIterable<ColumnChunk>;
-	/** Has a pass under way end with an error, from inside whatever it waits for. */
+	/** Makes a running pass fail, even while it is waiting for I/O. */
 	interrupt(): void;
-	/** Gives back what the source holds, when no pass is under way. */
+	/** Releases the source's resources. No pass may be running. */
 	close(): Promise<void>;
 }
 
@@ -112,7 +115,7 @@ function requireLabel({ name, label }: DatasetSchema): Label {
 	);
 }
 
-/** Brings records of chunks into the described shape, one at a time. */
+/** Encodes the records of a chunk as model inputs, one at a time. */
 export class RecordShaper {
 	readonly width: number;
 	readonly #source: Pick<RecordSource, "name" | "columns">;

@@ -2,7 +2,7 @@
 
 export type Floats = Float32Array | Float64Array;
 
-/** @typeParam Values float32 for the inputs of a model, float64 for the codes that a source hands out */
+/** @typeParam Values float32 for model inputs, float64 for unscaled codes */
 export interface Dataset<Values extends Floats = Float32Array> {
 	/** rows x columns.length, row-major. */
 	readonly features: Values;
@@ -12,7 +12,7 @@ export interface Dataset<Values extends Floats = Float32Array> {
 	/** Names of the feature columns. */
 	readonly columns: readonly string[];
 	readonly labelNames: readonly string[];
-	/** One per row, where the description names a key column. */
+	/** One key per row, if the schema has a key. */
 	readonly keys?: readonly string[];
 	/** One uniform secret number per row, which the train/test split has drawn for participation cycles. */
 	readonly lots?: Uint32Array;
@@ -22,9 +22,9 @@ export interface Dataset<Values extends Floats = Float32Array> {
 export type CodedRecords = Dataset<Float64Array>;
 
 /**
- * The rows at `indices`, in that order.
+ * Returns the rows at `indices`, in that order and at the same precision.
  * @param indices each in [0, rows)
- * @param allocate makes room for the numbers; they keep their precision
+ * @param allocate the buffer constructor
  */
 export function gather<Values extends Floats>(
 	dataset: Dataset<Values>,

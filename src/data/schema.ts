@@ -14,7 +14,7 @@ import { keyColumnsOf } from "./features/keyColumns.ts";
 import { requireFeatureCount } from "./features/sourceColumns.ts";
 import { normalizedText, normalText, publicText } from "./features/text.ts";
 
-/** What a model learns to tell. */
+/** The label that a model predicts. */
 export const labelSchema = z.discriminatedUnion("kind", [
 	z.strictObject({
 		kind: z.literal("class").describe("Classification: the model predicts one of `classes`."),
@@ -87,7 +87,7 @@ export const datasetSchemaShape = z
 	.superRefine(({ label, key, ignore = [], features }, { addIssue }) => {
 		if (label.kind === "class" && label.otherwise !== undefined && !label.classes.includes(label.otherwise))
 			addIssue({ code: "custom", path: ["label", "otherwise"], message: "must be one of the classes" });
-		// Checks run on what has failed others, too: columns may still be as they were written.
+		// Refinements also run after other checks fail, so `columns` may not have been transformed yet.
 		const columns = "columns" in features && Array.isArray(features.columns) ? features.columns : [];
 		const uses = [
 			...(label.kind === "none" ? [] : [{ name: label.column, path: ["label", "column"] }]),
@@ -110,8 +110,8 @@ export const datasetSchemaShape = z
 export type DatasetSchema = z.infer<typeof datasetSchemaShape>;
 
 /**
- * What to tell whoever uses a description that takes columns by their place: a file that has them in another
- * order is read without a word. Undefined where columns are named.
+ * Returns a warning if the schema matches columns by position, since a file in another order is misread
+ * silently.
  */
 export function placeWarning({ name, features }: DatasetSchema): string | undefined {
 	if (!("count" in features)) return undefined;
@@ -137,17 +137,17 @@ export function unknownLabel(row: number, description: string, classes: readonly
 }
 
 /**
- * Features as a model takes them, by the public description alone; class labels as indices into the public
- * list, numeric labels scaled like features.
- * @param dataset holds the codes of features/featureEncoder.ts
- * @throws AlthingError `data.wrong_feature_count`, `data.not_numeric` for a missing value that the description
- *   has nothing for, `data.unknown_label` for a class outside the public list
+ * Encodes records using only the public schema. Class labels become indices into the public list, and numeric
+ * labels are scaled like features.
+ * @param dataset unscaled codes (features/featureEncoder.ts)
+ * @throws AlthingError `data.wrong_feature_count`, `data.not_numeric` for a missing value without a
+ *   replacement, `data.unknown_label` for an unlisted class
  */
 export function prepare(dataset: Dataset<Floats>, description: DatasetSchema): Dataset {
 	return prepareAs(Float32Array, dataset, description);
 }
 
-/** {@link prepare} at a chosen precision: statistics take float64. */
+/** Like {@link prepare}, at a chosen precision. Statistics use float64. */
 export function prepareAs<Values extends Floats>(
 	Numbers: new (length: number) => Values,
 	dataset: Dataset<Floats>,

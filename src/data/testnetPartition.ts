@@ -16,9 +16,9 @@ export function seededRandomForTests(seed: number): () => number {
 }
 
 /**
- * Row indices per site, uneven by label: each class is dealt out in proportions drawn from a
- * symmetric Dirichlet(concentration) over the sites (Hsu, Qi, Brown 2019). Every row goes to
- * exactly one site; a site that came out with fewer than `leastRows` is topped up from the largest.
+ * Returns row indices for each node, with label skew: each class is divided in proportions drawn from a
+ * symmetric Dirichlet(concentration) distribution (Hsu, Qi, Brown 2019). Every row goes to exactly one node.
+ * A node with fewer than `leastRows` is topped up from the largest.
  * @param concentration > 0; 0.1 is extreme, 1 clearly uneven, 100 nearly even
  * @throws AlthingError `data.bad_split`
  */

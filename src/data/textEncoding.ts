@@ -3,12 +3,15 @@ import { isUtf8 } from "node:buffer";
 
 export type Encoding = "utf-8" | "utf-16le" | "utf-16be" | "windows-1252";
 
-/** A short text, whatever it is encoded in, without its byte-order mark. */
+/** Decodes a short text in its detected encoding, without the byte order mark. */
 export function decodedText(bytes: Buffer): string {
 	return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }
 
-/** @param start of a text: its first bytes may end within a letter */
+/**
+ * Detects the encoding of a text.
+ * @param start its first bytes, which may end within a character
+ */
 export function encodingOf(start: Buffer): Encoding {
 	if (start[0] === 0xff && start[1] === 0xfe) return "utf-16le";
 	if (start[0] === 0xfe && start[1] === 0xff) return "utf-16be";
@@ -21,7 +24,7 @@ export function encodingOf(start: Buffer): Encoding {
 	return isUtf8(withoutCutLetter(start)) ? "utf-8" : "windows-1252";
 }
 
-/** The last bytes may be the first ones of a letter. */
+/** Drops a trailing UTF-8 sequence that may be incomplete. */
 export function withoutCutLetter(bytes: Buffer): Buffer {
 	for (let back = 1; back <= Math.min(3, bytes.length); back++) {
 		const byte = bytes[bytes.length - back]!;

@@ -25,7 +25,7 @@ interface EvaluationParts {
 	readonly models: EvaluatedModels;
 	readonly datasets: Pick<Datasets, "require" | "source" | "streams">;
 	readonly jobs: Pick<JobService, "submit">;
-	/** Of the charter in force. */
+	/** The members under the current charter. */
 	readonly members: () => readonly { readonly peer: string }[];
 }
 
@@ -37,7 +37,7 @@ export class Evaluations implements EvaluationService {
 	}
 
 	async evaluate(request: LocalEvaluationRequest, { caller }: CallContext): Promise<LocalEvaluation> {
-		// Narrow edges of the caller's choice would read out single records' values.
+		// Narrow bin edges chosen by the caller could reveal the values of single records.
 		if (caller.role === "auditor" && typeof request.by === "object") {
 			throw new AlthingError(
 				"rpc.forbidden",
@@ -58,7 +58,7 @@ export class Evaluations implements EvaluationService {
 		const { epsilon, delta, sites, maximumRecordsPerSite } = request;
 		const { measured, reference, dataset, by } = await this.#resolved(request);
 		const [model, against] = [modelName(measured), reference && modelName(reference)];
-		// What every member is going to check.
+		// Every member will run the same check.
 		await models.released(against ? [model, against] : [model], datasets.require(dataset).description);
 		const evaluation = {
 			...(against && { against }),

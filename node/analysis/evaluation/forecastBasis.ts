@@ -19,7 +19,10 @@ import type { Datasets } from "../../data/datasets.ts";
 import type { Basis } from "./forecastTask.ts";
 import { completedJobs, type ReleasingJobs, releasesOf } from "./releases.ts";
 
-/** What the caller gives, else a shipped set, else an earlier job. @returns a text where there is none: why */
+/**
+ * Prefers the caller's input, then a bundled dataset, then an earlier job.
+ * @returns the basis, or the reason why there is none
+ */
 export async function basisOf(
 	job: SizedJob,
 	{ standIn, ceiling }: JobPlanRequest,
@@ -38,7 +41,7 @@ export async function basisOf(
 	);
 }
 
-/** Synthetic records say nothing of what another kind of model would make of the real ones. */
+/** Considers only jobs with the same kind of model, since synthetic records cannot relate different kinds. */
 async function earlierJob(job: SizedJob, jobs: ReleasingJobs): Promise<Basis | undefined> {
 	const { technique, data, model } = job.spec;
 	const isAlike = (other: Specification) =>
@@ -70,7 +73,8 @@ export function basisText(basis: Basis): string {
 }
 
 /**
- * Catches a slip, not a copy: that a file is public is the operator's word.
+ * Rejects a stand-in that is a registered dataset's file. It cannot detect a copy, so the operator must vouch
+ * that the file is public.
  * @throws AlthingError `rpc.forbidden`, `policy.private_stand_in`
  */
 export async function requireStandIn(

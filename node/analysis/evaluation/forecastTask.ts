@@ -16,7 +16,7 @@ import { type Release, sharpest } from "./releases.ts";
 export type Basis =
 	| { readonly kind: "public_records"; readonly shipped: string }
 	| { readonly kind: "public_records"; readonly path: string }
-	/** With one release at least. */
+	/** A job with at least one release. */
 	| {
 			readonly kind: "earlier_job";
 			readonly id: string;
@@ -32,7 +32,7 @@ export interface ForecastTask {
 
 export type ForecastResult = Forecast & { readonly precision: ReleasePrecision };
 
-/** After this long no more than the fewest trials are run. */
+/** After this time, only the minimum number of trials is run. */
 const PATIENCE_MS = 30_000;
 
 /** @throws AlthingError what planning the job, reading the stand-in and trials throw */

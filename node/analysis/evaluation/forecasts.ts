@@ -43,9 +43,9 @@ const keptSchema = z.strictObject({
 	}),
 });
 
-/** Within the time that `job.plan` has. */
+/** Shorter than the timeout of `job.plan`. */
 const LONGEST_SECONDS = 100;
-/** Ends of a simulation that are an answer to the caller, by their code. */
+/** Simulation errors that are reported as the reason for a missing forecast, by code. */
 const NO_FORECAST: Readonly<Record<string, string>> = {
 	"workers.timeout": `its trials take more than ${LONGEST_SECONDS} s on this node; use \`althing analyze\`, which has no time limit`,
 	"workers.memory": "its trials need more memory than policy.maximumMemoryMiB allows",
@@ -55,7 +55,7 @@ const NO_FORECAST: Readonly<Record<string, string>> = {
 		"the job does not reach that accuracy on any synthetic records: provide public records (--stand-in)",
 };
 
-/** Of its own, and started when first needed: trials must not hold up a job's rounds. */
+/** Creates a dedicated, lazily started thread, so that trials never delay a job's rounds. */
 export function createForecastThread(maximumMemoryMiB: number): ForecastThread {
 	return createWorkerPool({
 		script: new URL("./forecastWorker.ts", import.meta.url),
@@ -99,7 +99,7 @@ export class Forecasts implements ForecastService {
 		if (job.state !== "completed" || job.model === undefined) return undefined;
 		let latest: z.infer<typeof keptSchema> | undefined;
 		for await (const [, kept] of this.#kept.entries(prefixOf(job.spec))) {
-			// A later one may rest on this very job.
+			// A later forecast may be based on this job's own results.
 			if (kept.forecast.madeAt <= job.createdAt) latest = kept;
 		}
 		if (latest === undefined) return undefined;
@@ -110,7 +110,10 @@ export class Forecasts implements ForecastService {
 		return { ...forecast, outcome: { ...result, releasedBy, verdict: verdictOn(forecast.band, result) } };
 	}
 
-	/** By the caller's number for each site, else the job's public batch, else this site's public size. */
+	/**
+	 * Sizes the job by the caller's record count per participant, or else its public batch size, or else this
+	 * node's public dataset size.
+	 */
 	#sized(
 		{ spec, who }: Omit<SizedJob, "trainingRecords">,
 		records: number | undefined,
@@ -141,7 +144,7 @@ export class Forecasts implements ForecastService {
 	}
 }
 
-/** Of a resolved specification, as `job.show` has it. */
+/** Returns the storage prefix of a resolved specification, in the form that `job.show` returns. */
 function prefixOf(spec: object): string {
 	return `${toHex(specificationHash(JSON.parse(JSON.stringify(spec))))}/`;
 }

@@ -12,22 +12,25 @@ import { informative } from "../../../src/techniques/training/evaluation/metricT
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 
-/** Of accuracy, or a regression's mean absolute error. */
+/** A released accuracy, or a regression's mean absolute error. */
 export interface Release {
 	readonly job: string;
 	readonly value: number;
-	/** Evaluations have one; that of a training's round follows from its plan. */
+	/** Present for evaluation jobs. For a training round, it is derived from the plan. */
 	readonly interval?: Estimated["interval"];
 }
 
-/** Jobs of older versions have no final evaluation. Their curve stands in for it from this share of the rounds on. */
+/**
+ * Jobs from earlier releases have no final evaluation. Their learning curve is used instead, from this
+ * fraction of the rounds on.
+ */
 const NEARLY_TRAINED = 0.75;
-/** Of each kind of job, the newest ones that are looked at. */
+/** How many of the newest jobs of each kind are considered. */
 const MAX_JOBS = 8;
 
 export type ReleasingJobs = Pick<AllJobs, "completed" | "show">;
 
-/** The newest first. */
+/** Returns matching completed jobs, newest first. */
 export function completedJobs(
 	jobs: ReleasingJobs,
 	isWanted: (spec: Specification) => boolean,
@@ -40,7 +43,7 @@ export function completedJobs(
 	);
 }
 
-/** @param training with rounds under a coordinator: the figures of gossip are a site's own */
+/** @param training a job with coordinated rounds; gossip metrics are local to each node */
 export async function releasesOf(training: JobDetail, jobs: ReleasingJobs): Promise<Release[]> {
 	const { set } = (training.spec as unknown as Specification).data;
 	const evaluations = await completedJobs(
@@ -63,7 +66,10 @@ export async function releasesOf(training: JobDetail, jobs: ReleasingJobs): Prom
 	return value === undefined ? releases : [...releases, { job: training.id, value }];
 }
 
-/** The one with the narrowest interval. @param precision of the training's rounds */
+/**
+ * Returns the release with the narrowest interval.
+ * @param precision the precision of the training job's rounds
+ */
 export function sharpest(
 	releases: readonly Release[],
 	precision: ReleasePrecision,

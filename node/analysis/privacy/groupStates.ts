@@ -4,7 +4,10 @@ import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import type { GroupState } from "../../../src/privacy/planning/groupForecast.ts";
 
-/** Of the groups that any of these charges counts against. @param charged lately, by the data set's account */
+/**
+ * Yields the state of each group account that these charges count against.
+ * @param charged recent charges, by dataset account
+ */
 export function* groupStates(
 	ledger: BudgetLedger,
 	charged: ReadonlyMap<string, readonly ChargeView[]>,
@@ -15,7 +18,7 @@ export function* groupStates(
 	// The node widens and renews a provisional account along with those below it.
 	for (const group of all.filter(({ kind, provisional }) => kind !== "dataset" && !provisional)) {
 		const { limits, period } = group;
-		// What is below a delegated account counts against what was set aside for it.
+		// Descendants of a delegated account count against the delegated amount.
 		const sharing = (below.get(group.id) ?? []).filter(({ delegated }) => !delegated).flatMap(subtree);
 		const recent = sharing
 			.flatMap(({ id }) => charged.get(id) ?? [])

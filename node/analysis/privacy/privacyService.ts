@@ -29,7 +29,7 @@ export interface PrivacyParts {
 	readonly auditLog: Pick<AuditLog, "append">;
 	readonly datasets: {
 		get(name: string): RegisteredDataset | undefined;
-		/** Its records, where they fit in memory. */
+		/** Returns the records of an in-memory dataset. */
 		parts(name: string): Promise<LocalData>;
 	};
 	readonly engine: { readonly backend: "onnx" | "tfjs"; readonly threads: number };
@@ -40,10 +40,10 @@ const FORECAST_KEPT_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 const LONGEST_TASK_MS = 3_600_000;
 const MAX_AUDITED_ROUNDS = 200;
-/** Passes over the records that an optimization may spend unless told otherwise. */
+/** The default limit on epochs in an optimization. */
 const DEFAULT_PASSES = 100;
 
-/** When one account's limit is reached, for each data set that it holds for. */
+/** When an account's limit will be reached, for each dataset that it covers. */
 type Ends = readonly (readonly [dataset: string, atMs: number])[];
 type Params<Name extends keyof PrivacyService> = Parameters<PrivacyService[Name]>[0];
 type Result<Name extends keyof PrivacyService> = ReturnType<PrivacyService[Name]>;
@@ -51,12 +51,12 @@ type Result<Name extends keyof PrivacyService> = ReturnType<PrivacyService[Name]
 export class Privacy implements PrivacyService {
 	readonly #parts: PrivacyParts;
 	readonly #pool: WorkerPool<PrivacyTask, PrivacyResult>;
-	/** By account: a page that stays open asks again after every job, which changes one of them. */
+	/** Cached by account: an open dashboard asks again after every job, which changes only one account. */
 	readonly #ends = new Map<string, { readonly basis: string; readonly ends: Ends }>();
 
 	constructor(parts: PrivacyParts) {
 		this.#parts = parts;
-		// Threads of their own: planning must not wait for a job's training, nor for an audit.
+		// Two dedicated threads, so that planning waits for neither training nor an audit.
 		this.#pool = createWorkerPool({
 			script: new URL("./privacyWorker.ts", import.meta.url),
 			threads: 2,
@@ -85,7 +85,7 @@ export class Privacy implements PrivacyService {
 		const event = roundEvent(samplingProbability, noiseMultiplier);
 		const answer = await this.#ask("cost", { state: state!, event, rounds }, context);
 		const whole = { partition: "train" as const, event: selfComposed(event, rounds), extraDelta: 0 };
-		// The ledger has the last word: it knows delegations and the accounts above.
+		// Only the ledger knows about delegations and parent accounts, so it decides.
 		return { ...answer, fits: this.#parts.ledger.affords(dataset, [whole]) };
 	}
 
@@ -142,7 +142,7 @@ export class Privacy implements PrivacyService {
 		};
 	}
 
-	/** @param grounds what the forecast of this account depends on, beside the time */
+	/** @param grounds the inputs of this account's forecast, other than the time */
 	async #kept(account: string, grounds: unknown, forecast: () => Promise<Ends>): Promise<Ends> {
 		const basis = JSON.stringify([Math.floor(this.#parts.nowMs() / FORECAST_KEPT_MS), grounds]);
 		const known = this.#ends.get(account);
@@ -177,7 +177,7 @@ export class Privacy implements PrivacyService {
 		if (trainer !== undefined) throw heldBy(trainer, dataset.name);
 		const { participants, corruption, attacker, canaries, significance } = params;
 		const spec = checkNetworkJob(params.spec, "audit");
-		// The site's own records under the job's settings, whatever the job calls its data.
+		// Applies the job's settings to the local dataset, whichever dataset the job names.
 		const data = { set: dataset.name, description: dataset.description };
 		await this.#parts.auditLog.append(
 			dataUsed(dataset, "privacy_audit", { actor: context.caller.tokenName }),
@@ -198,7 +198,7 @@ export class Privacy implements PrivacyService {
 		);
 	}
 
-	/** What the ledger holds for each partition of a data set in the account's present period. */
+	/** Returns the ledger state of each partition of a dataset in the current budget period. */
 	#states(dataset: string, charges = this.#parts.ledger.history(dataset)): BudgetState[] {
 		const { ledger } = this.#parts;
 		const account = ledger.account(dataset);
@@ -208,7 +208,7 @@ export class Privacy implements PrivacyService {
 		const delta =
 			composition === "adaptive" ? limits.delta - delegated.delta : ledger.remaining(dataset).delta;
 		const counting = charges.filter(({ state, at }) => state !== "refunded" && at >= period.startedAt);
-		// Where records were dealt anew, one may have been in both parts.
+		// If the split has changed, a record may have been in both partitions.
 		const isDealtAnew = ledger.periodQueries(dataset).length === 1;
 		const parts = isDealtAnew ? [PARTITIONS] : PARTITIONS.map((partition) => [partition]);
 		return parts.map((partitions) => ({
@@ -241,7 +241,7 @@ export class Privacy implements PrivacyService {
 	}
 }
 
-/** Canaries come on top of the records: the public expected batch has to hold a sample of both. */
+/** Raises the public expected batch size to cover the canaries in addition to the records. */
 function withRoom(spec: ResolvedJobSpec, records: number): ResolvedJobSpec {
 	const { privacy, training } = spec;
 	if (privacy.mechanism !== "distributed_gaussian" || training.expectedBatch === undefined) return spec;

@@ -25,7 +25,7 @@ export type PrivacyTask =
 	  }
 	| {
 			readonly kind: "forecast";
-			/** Of the partitions that compose in parallel. */
+			/** One state for each partition that composes in parallel. */
 			readonly states: readonly BudgetState[];
 			readonly nowMs: number;
 			readonly windowMs: number;

@@ -42,7 +42,7 @@ function costOf({ state, event, rounds }: Extract<PrivacyTask, { kind: "cost" }>
 	return { before, after, cost, largestRounds: largestJob(state, event) };
 }
 
-/** The partitions compose in parallel: the data set's budget is gone when the first of them is. */
+/** The partitions compose in parallel, so the budget is exhausted when the first partition is. */
 function earliest(states: readonly BudgetState[], nowMs: number, windowMs: number): Forecast {
 	const forecasts = states.map((state) => forecast(state, nowMs, windowMs));
 	return forecasts.reduce((first, other) => {

@@ -55,9 +55,9 @@ export class Queries implements QueryService {
 	}
 
 	/**
-	 * One query, answered with noise.
+	 * Answers one query with noise.
 	 * @throws AlthingError `query.invalid`, `query.unknown_column`, `data.not_found`, `policy.epsilon`,
-	 *   `policy.many_records`, `budget.exceeded`: then nothing was charged
+	 *   `policy.many_records`, `budget.exceeded`, all before anything is charged
 	 */
 	async ask(
 		{ dataset, query }: { readonly dataset: string; readonly query: JsonObject },
@@ -94,7 +94,7 @@ export class Queries implements QueryService {
 		const { description, columns } = registered;
 		const data: QueriedData = { description, columns };
 		if (question.kind === "release") datasets.requireInMemory(dataset, "a release of several queries");
-		// What cannot be read any more is not charged for.
+		// Checked first, so that an unreadable dataset is not charged.
 		await datasets.requireUnchanged(dataset);
 		const startedMs = performance.now();
 		const { cost } = answerOf(await pool().run({ kind: "costOfQuestion", data, question }), "questionCost");
@@ -138,7 +138,7 @@ export class Queries implements QueryService {
 		return stated;
 	}
 
-	/** An execution for each charge, as the audit of the ledger wants it. */
+	/** Records one mechanism execution per charge, which `budget audit` requires. */
 	async #record(
 		id: string,
 		dataset: string,
@@ -172,7 +172,9 @@ function schemaOf({ description, columns }: QueriedData): DatasetSchema {
 	return { ...description, features: withNames(description.features, columns) };
 }
 
-/** What the answer costs by itself, as it was asked for; a given noise is stated at a delta of 1e-6. */
+/**
+ * Returns the standalone cost of the query as requested. A noise level is converted to epsilon at delta 1e-6.
+ */
 function statedCost(question: Question, event: QuestionCost["event"]): Charged {
 	if (question.kind === "release") return { epsilon: question.spec.epsilon, delta: 0 };
 	const { privacy } = question.spec;
@@ -197,7 +199,7 @@ function requireWithinPolicy(stated: Charged, event: QuestionCost["event"], limi
 	);
 }
 
-/** JSON's idea of a value: no undefined keys. */
+/** Returns a JSON copy, without undefined properties. */
 function plain(value: object): JsonObject {
 	return JSON.parse(JSON.stringify(value)) as JsonObject;
 }

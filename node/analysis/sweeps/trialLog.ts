@@ -24,11 +24,11 @@ export class TrialLog {
 	readonly #path: string;
 	readonly #results = new Map<string, TrialResult>();
 
-	/** Makes the file where there is none. */
+	/** Creates the file if it does not exist. */
 	constructor(path: string) {
 		this.#path = path;
 		const lines = readFileSync(path, { encoding: "utf8", flag: "a+" }).split("\n");
-		// Or the next line would be lost with the torn one.
+		// Ends a torn line, which would otherwise corrupt the next one.
 		if (lines.at(-1) !== "") appendFileSync(path, "\n");
 		for (const line of lines) {
 			const entry = parsed(line);
@@ -40,7 +40,7 @@ export class TrialLog {
 		return this.#results.get(key);
 	}
 
-	/** Job, setting and seed are for people who study the file. */
+	/** Appends a result. The job, setting and seed are included only for readers of the file. */
 	add(key: string, { job, setting, seed }: TrialTask, result: TrialResult): void {
 		appendFileSync(this.#path, `${JSON.stringify({ job: job.name, setting, seed, result, key })}\n`);
 		this.#results.set(key, result);

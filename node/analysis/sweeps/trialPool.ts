@@ -13,15 +13,15 @@ import type { TrialLog } from "./trialLog.ts";
 
 export interface TrialPool {
 	/**
-	 * The results in the order of the tasks; those that the log lacks are computed, and added to it.
-	 * @param onProgress is told of those, before the first and after each
-	 * @throws AlthingError what a trial throws, `workers.*`
+	 * Returns the results in task order. Results missing from the log are computed and appended to it.
+	 * @param onProgress called before the first missing trial and after each one
+	 * @throws AlthingError `workers.*`, or a trial's error
 	 */
 	run(tasks: readonly TrialTask[], onProgress: (done: number, total: number) => void): Promise<TrialResult[]>;
 	stop(): Promise<void>;
 }
 
-/** Somebody watches, and may stop it sooner. */
+/** Generous, because sweeps are interactive and can be stopped. */
 const TRIAL_TIMEOUT_MS = 24 * 3_600_000;
 
 export function createTrialPool(records: Dataset, log: TrialLog, threads: number): TrialPool {
@@ -33,7 +33,7 @@ export function createTrialPool(records: Dataset, log: TrialLog, threads: number
 		threads,
 		workerData: { ...records, features, keys: undefined },
 	});
-	// No result is taken over from other records, another job or another version.
+	// The key prevents reuse of a result across records, jobs or versions.
 	const recordsHash = createHash("sha256").update(records.features).update(records.labels).digest();
 	const keyOf = (task: TrialTask) =>
 		toHex(hashFields("althing/trial-key/1", VERSION, recordsHash, encodeCanonical(task as never)));

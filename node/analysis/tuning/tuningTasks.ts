@@ -7,10 +7,10 @@ import type { Tuned, Tuning, TuningPlan } from "../../../src/techniques/training
 export type TuningTask =
 	| { readonly kind: "plan"; readonly spec: ResolvedJobSpec; readonly tuning: Tuning; readonly rows: number }
 	| {
-			/** `rehearse`: one trial for nothing but the time it takes. */
+			/** `rehearse` runs one trial only to measure its duration. */
 			readonly kind: "rehearse" | "run";
 			readonly plan: TuningPlan;
-			/** That trials run on. */
+			/** The records that the trials train on. */
 			readonly records: LocalData;
 			readonly backend: BackendName;
 	  };

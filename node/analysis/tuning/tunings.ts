@@ -39,9 +39,9 @@ export interface TuningsOptions {
 	readonly log: Logger;
 }
 
-/** Trainings by the dozen; a tuning that takes longer than a day is ended. */
+/** A tuning run that takes longer than a day is stopped. */
 const RUN_TIMEOUT_MS = 86_400_000;
-/** What timers can wait: 24 days. */
+/** The longest timer delay, about 24 days. */
 const LONGEST_WAIT_MS = 2 ** 31 - 1;
 const MECHANISM = "repeat_and_select";
 
@@ -54,7 +54,7 @@ export class Tunings implements TuningService {
 
 	constructor(options: TuningsOptions) {
 		this.#options = options;
-		// Threads of their own: trials must not hold up the rounds of jobs, nor the plan of the next tuning.
+		// Two dedicated threads, so that trials delay neither job rounds nor the planning of the next run.
 		this.#pool = createWorkerPool({
 			script: new URL("./tuningWorker.ts", import.meta.url),
 			threads: 2,
@@ -62,7 +62,7 @@ export class Tunings implements TuningService {
 		});
 	}
 
-	/** Ends what runs; its outcome says so. */
+	/** Stops all runs, which are then reported as failed. */
 	async stop(): Promise<void> {
 		this.#stopping.abort();
 		await this.#pool.stop();
@@ -70,9 +70,9 @@ export class Tunings implements TuningService {
 	}
 
 	/**
-	 * Charges the whole tuning and begins it.
+	 * Charges the whole tuning run and starts it.
 	 * @throws AlthingError `job.invalid`, `tuning.unsupported`, `tuning.unreachable_target`, `data.not_found`,
-	 *   `budget.exceeded`: then nothing was charged
+	 *   `budget.exceeded`, all before anything is charged
 	 */
 	async start(
 		{ spec, tuning: asked }: { readonly spec: JsonObject; readonly tuning: JsonObject },
@@ -87,7 +87,7 @@ export class Tunings implements TuningService {
 			kind: "plan",
 			spec: resolved,
 			tuning,
-			// What is refused here costs nothing: by a public number.
+			// A refusal is free, so it may depend only on the public size.
 			rows: publicSizes(data).trainingRows,
 		})) as Extract<TuningResult, { kind: "plan" }>;
 		const id = `tuning-${toHex(randomBytes(8))}`;
@@ -99,7 +99,7 @@ export class Tunings implements TuningService {
 		const subject = { actor: caller.tokenName, job: id, dataset: data.name };
 		await Promise.all([
 			audit.append(dataUsed(data, "tuning", subject)),
-			// Now, since the time at which the trials end would tell how many there were.
+			// Logged at the start, because the end time would reveal the number of trials.
 			audit.append(
 				localReleaseEntry(subject, { kind: "tuning", mechanism: MECHANISM, epsilonSpent: tuning.epsilon }),
 			),
@@ -127,7 +127,10 @@ export class Tunings implements TuningService {
 		return { ...common, state: "failed", reason };
 	}
 
-	/** One after the other: how long a tuning waits for the one before would tell how many trials that had. */
+	/**
+	 * Serializes runs, including their padding. Otherwise a run's waiting time would reveal the number of
+	 * trials in the previous run.
+	 */
 	#inTurn(run: () => Promise<void>): Promise<void> {
 		const turn = this.#last.then(run);
 		this.#last = turn;
@@ -145,13 +148,13 @@ export class Tunings implements TuningService {
 			await setTimeout(toldAt.ms - Date.now(), undefined, { signal: this.#stopping.signal });
 			await record(toldAt.outcome);
 		} catch (error) {
-			// Stopped while it waited: the outcome is on the disk, and told by its time.
+			// If the node stopped during the wait, the outcome is stored and is revealed at its scheduled time.
 			if (!this.#stopping.signal.aborted)
 				log.error({ err: error }, "could not store the outcome of a tuning run");
 		}
 	}
 
-	/** @returns the outcome, which is on the disk, and when it may be told */
+	/** @returns the stored outcome, and the time at which it may be revealed */
 	async #trials(
 		data: RegisteredDataset,
 		plan: TuningPlan,
@@ -171,7 +174,7 @@ export class Tunings implements TuningService {
 			TuningResult,
 			{ kind: "run" }
 		>;
-		// The machine had other things to do.
+		// The trials overran the padding, so extend it by whole multiples.
 		while (ms < Date.now()) ms += longestMs;
 		const outcome = found(tuned, tuning);
 		await record(outcome, new Date(ms).toISOString());
@@ -179,8 +182,8 @@ export class Tunings implements TuningService {
 	}
 
 	/**
-	 * An execution for each charge, as the audit of the ledger wants it, with the outcome. When it ended is
-	 * not kept: how long a tuning took tells how many trials there were, and records are read by many.
+	 * Records one mechanism execution per charge, with the outcome, which `budget audit` requires. The end time
+	 * is omitted, because the duration would reveal the number of trials to every reader.
 	 */
 	async #record(
 		id: string,
@@ -223,7 +226,7 @@ export class Tunings implements TuningService {
 
 type Outcome = Omit<TuningView, "id" | "dataset" | "charged">;
 
-/** What {@link Tunings} keeps beside the event. */
+/** The parameters that {@link Tunings} stores with the event. */
 interface Recorded {
 	readonly dataset: string;
 	readonly epsilon: number;

@@ -44,7 +44,7 @@ export class RecordIndex {
 		return this.#sketches.key();
 	}
 
-	/** Runs tasks one after another: two files that are added at once must not miss each other. */
+	/** Serializes tasks, so that two datasets added concurrently are compared with each other. */
 	inTurn<T>(task: () => Promise<T>): Promise<T> {
 		const result = this.#last.then(task);
 		this.#last = result.catch(() => {});
@@ -71,7 +71,7 @@ export class RecordIndex {
 		const { streams, registered, sourceOf } = this.#options;
 		const unsketched = await this.complete();
 		const isHeld = trainerOf(added) !== undefined;
-		// Preprocessing changes all of a trainer's digests, so only its name tells that the records are the same.
+		// Preprocessing changes all of a trainer's digests, so only its name shows that the records are the same.
 		const opaque = isHeld ? registered().filter(trainerOf) : unsketched.filter((other) => !trainerOf(other));
 		const matches = new Map<string, Match>();
 		// An earlier version under the same name must not hide another dataset of its account from the log.

@@ -38,7 +38,7 @@ const detailSchema = z.strictObject({
 	),
 });
 
-/** Some records that were registered once. A name has one such version for each content that it has had. */
+/** One version of a dataset. A name has one version for each content that it has had. */
 export interface SketchedRecords {
 	readonly dataset: string;
 	readonly account: string;
@@ -88,7 +88,7 @@ export class SketchStore {
 		return "lacks_detail";
 	}
 
-	/** One at a time: each takes up to 1.2 MiB, more with hundreds of columns. */
+	/** Yields the sketches one at a time. Each takes up to 1.2 MiB, or more with hundreds of columns. */
 	async *all(): AsyncGenerator<SketchedRecords & { readonly sketch: Sketch }> {
 		for await (const [id, stored] of this.#sketches.entries()) {
 			const { dataset, account, content, fingerprint, columns, threshold, erased } = stored;

@@ -20,13 +20,13 @@ import { WORDS } from "./publicWords.ts";
 
 export interface ColumnLook {
 	readonly name: string;
-	/** `names`: hardly any two cells are alike, as with names, keys and remarks. */
+	/** `names` means that almost all cells are distinct, as with names, keys and free text. */
 	readonly kind: FeatureColumn["kind"] | "names";
-	/** Some cells hold nothing. */
+	/** Whether some cells are empty. */
 	readonly hasGaps: boolean;
-	/** Of a column of yes or no: how it says so, where that is not in English. */
+	/** The words of a yes-no column, if they are not English. */
 	readonly words?: { readonly yes: string; readonly no: string };
-	/** Numbers of so many kinds that they measure something: as a label, a quantity and no class. */
+	/** Whether the numbers look continuous, so that a label would be regressed and not classified. */
 	readonly isMeasured: boolean;
 }
 
@@ -39,11 +39,11 @@ export interface FileLook {
 	readonly warnings: readonly string[];
 }
 
-/** Records that are looked at: the first ones. */
+/** The number of leading records that are inspected. */
 const SAMPLE_ROWS = 20_000;
-/** Above this many different values numbers are no classes. */
+/** A numeric column with more distinct values is not treated as classes. */
 const MAX_CLASSES = 20;
-/** Fewest records that tell names from categories. */
+/** The minimum number of records needed to distinguish names from categories. */
 const FEWEST_NAMED = 20;
 const LIMITS = { threads: 1, memoryMiB: 256 };
 const YES_NO: FeatureColumn = { name: "", kind: "yes-no" };
@@ -72,7 +72,10 @@ export async function openUndescribed(
 	return { ...(await openTable(location, { limits })), kind, format };
 }
 
-/** The kind of each column, by the first records. @throws AlthingError as {@link openUndescribed} */
+/**
+ * Infers each column's kind from the first records.
+ * @throws AlthingError as {@link openUndescribed}
+ */
 export async function lookInto(file: NamedFile, decimal?: DecimalMark): Promise<FileLook> {
 	const opened = await openUndescribed(file);
 	try {
@@ -108,8 +111,9 @@ export async function cellCounts(
 }
 
 /**
- * A column holds numbers or dates if one format reads all its cells. Which format it is, registration decides.
- * @param cells each text with how often it comes
+ * Infers a column's kind. It is numeric or a date if one format parses all cells. Registration later decides
+ * which format.
+ * @param cells the count of each distinct cell
  */
 export function lookOf(
 	{ name, type }: Pick<TableColumn, "name" | "type">,
@@ -123,7 +127,7 @@ export function lookOf(
 	const readsAll = (code: (text: string) => number) => texts.every((text) => Number.isFinite(code(text)));
 	const look = { name, hasGaps: present.length < cells.size, isMeasured: false };
 	if (texts.length === 0) return { ...look, kind: "category" };
-	// Every cell another one, under a name that says so.
+	// All cells are distinct, and the name suggests an identifier.
 	const isKey =
 		texts.length === records &&
 		records >= FEWEST_NAMED &&
@@ -144,7 +148,7 @@ export function lookOf(
 	return isNames ? { ...look, kind: "names" } : { ...look, kind: "category" };
 }
 
-/** Both words in one language, written as the file writes them. */
+/** Returns the column's yes and no words as spelled in the file, if they form a known pair. */
 function wordsIn(texts: readonly string[]): ColumnLook["words"] {
 	const found = texts.map(normalText);
 	const lower = found.map((text) => text.toLowerCase());

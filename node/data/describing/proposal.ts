@@ -3,13 +3,13 @@ import { Document, isMap, isPair, isScalar, isSeq, visit } from "yaml";
 import { z } from "zod";
 import type { ColumnLook } from "./fileLook.ts";
 
-/** Stands where a person has to say something: no description is valid with it. */
+/** The placeholder that the user must replace. A schema that contains it is invalid. */
 export const FILL = "FILL";
 
-/** In a schema file, under `missing`: stands for the middle of the column's bounds. */
+/** The value of `missing` in a schema file that denotes the midpoint of the bounds. */
 export const MIDDLE = "middle";
 
-/** What is known of a column: looked at, and perhaps said by a person. */
+/** A column's inferred properties, and any that the user has supplied. */
 export interface ColumnChoice {
 	readonly name: string;
 	readonly kind: ColumnLook["kind"];
@@ -18,14 +18,14 @@ export interface ColumnChoice {
 	readonly bounds?: readonly [number, number] | readonly [string, string] | undefined;
 	readonly values?: readonly string[] | undefined;
 	readonly words?: ColumnLook["words"];
-	/** Null: records without a value are refused. */
+	/** Null rejects records without a value. */
 	readonly missing?: number | string | null | undefined;
 	/** Cells that are not of the column's kind count as missing. */
 	readonly isLenient?: boolean;
 }
 
 export interface DescriptionChoice {
-	/** Of the description. */
+	/** The name of the schema. */
 	readonly name: string;
 	readonly label:
 		| {
@@ -35,7 +35,7 @@ export interface DescriptionChoice {
 		  }
 		| { readonly kind: "class"; readonly column: string; readonly classes?: readonly string[] | undefined };
 	readonly columns: readonly ColumnChoice[];
-	/** Of a file without a header. */
+	/** Set for a file without a header. */
 	readonly columnOrder?: readonly string[] | undefined;
 }
 
@@ -47,7 +47,7 @@ const ABOUT = ` Dataset schema. All participating organizations need these colum
    values   the categories that get their own model input; all others share one
    missing  the value used for an empty cell, or ${MIDDLE} for the midpoint of the bounds; omit it to reject such records`;
 
-/** The text of the file. */
+/** Returns the schema template as commented YAML. */
 export function proposalText({ name, label, columns, columnOrder }: DescriptionChoice): string {
 	const features = columns.filter(({ name: column, kind }) => kind !== "names" && column !== label.column);
 	const ignored = columns.filter(({ name: column, kind }) => kind === "names" && column !== label.column);
@@ -83,7 +83,7 @@ export function proposalText({ name, label, columns, columnOrder }: DescriptionC
 	return document.toString({ lineWidth: 0, flowCollectionPadding: true });
 }
 
-/** Where a description still waits for a person, as `features.columns.age.bounds`. */
+/** Returns the paths that still hold a placeholder, such as `features.columns.age.bounds`. */
 export function openIn(value: unknown, path: readonly string[] = []): string[] {
 	if (value === FILL) return [path.join(".")];
 	if (typeof value !== "object" || value === null) return [];
@@ -171,7 +171,7 @@ const UNITS = [
 	"usd",
 ];
 
-/** A unit that the column's name says: weight_kg, Height (cm). */
+/** Returns the unit in a column name such as weight_kg or Height (cm). */
 export function unitIn(name: string): string | undefined {
 	const last = /(?:[_ ]|[([])([^\s_()[\]]+)[)\]]?$/.exec(name.trim())?.[1];
 	return last !== undefined && UNITS.includes(last.toLowerCase()) ? last : undefined;
@@ -179,7 +179,7 @@ export function unitIn(name: string): string | undefined {
 
 const LABELS = /^(?:label|target|class|outcome|result|diagnosis|y)$/i;
 
-/** What is likely to be told by a model: by its name, or the last column. */
+/** Guesses the label column from its name, or else picks the last column. */
 export function likelyLabel(columns: readonly ColumnLook[]): ColumnLook | undefined {
 	const others = columns.filter(({ kind }) => kind !== "names");
 	return others.find(({ name }) => LABELS.test(name)) ?? others.at(-1);

@@ -53,7 +53,7 @@ export function counterpartOf(word: string): string | undefined {
 	return PAIRS.find((pair) => pair.includes(word))?.find((other) => other !== word);
 }
 
-/** Whether a column of kind `yes-no` reads a word without being told its meaning. */
+/** Whether a `yes-no` column recognizes a word by default. */
 export function isYesOrNo(word: string): boolean {
 	return /^(?:yes|no|true|false)$/i.test(word);
 }

@@ -5,7 +5,7 @@
 
 const [TAB, LINE_FEED, CARRIAGE_RETURN, SPACE, QUOTE, BACKSLASH] = [9, 10, 13, 32, 34, 92];
 
-/** Rewrites such a text with one tab between cells, for the engine, which takes every blank for a separator. */
+/** Rewrites runs of blanks as one tab, because DuckDB treats every single blank as a separator. */
 export class BlanksToTabs {
 	#isQuoted = false;
 	/** The previous byte closed a quote, or was a backslash within one. */
@@ -38,7 +38,10 @@ export class BlanksToTabs {
 		return out.subarray(0, length);
 	}
 
-	/** Takes a byte outside quotes that is no blank. @returns whether a separator goes before it */
+	/**
+	 * Consumes a non-blank byte outside quotes.
+	 * @returns whether a separator precedes it
+	 */
 	#startsCell(byte: number, isAfterQuote: boolean): boolean {
 		const position = this.#position;
 		const endsLine = byte === LINE_FEED || byte === CARRIAGE_RETURN;

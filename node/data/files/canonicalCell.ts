@@ -52,11 +52,11 @@ export function canonicalNumber(value: number): number {
 	// Excel and R keep 15 digits, pandas may change the 17th, and a float32 column keeps 7.
 	const rounded = Math.abs(value) < 2 ** 24 ? Math.fround(value) : Math.round(value);
 	const size = Math.abs(rounded);
-	// Written with a group separator, such an integer cannot be told from a number with three decimals.
+	// With a thousands separator, such an integer is indistinguishable from a number with three decimals.
 	return size >= 1e3 && size < 1e6 && Number.isInteger(size) ? Math.fround(rounded / 1000) : rounded;
 }
 
-/** NaN if the text is no number. */
+/** Returns NaN if the text is not a number. */
 function numberIn(text: string): number {
 	if (PLAIN.test(text)) return Number(text.replace(",", "."));
 	const groups = GROUPED.exec(text);

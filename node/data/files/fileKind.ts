@@ -6,7 +6,7 @@ import { encodingOf } from "../../../src/data/textEncoding.ts";
 import { GZIPPED_BINARY, OPEN_DOCUMENT, otherFormatOf, UNKNOWN_BINARY, wrongFormat } from "./otherFormats.ts";
 
 export interface FileKind {
-	/** `zip` may be an Excel workbook: only its directory, at the end, says so. */
+	/** `zip` may be an Excel workbook. Only the directory at the end of the archive shows that. */
 	readonly kind: "parquet" | "idx" | "json" | "text" | "zip";
 	readonly gzip: boolean;
 }
@@ -14,12 +14,10 @@ export interface FileKind {
 /** Enough for every signature, and to see past the blank lines above a JSON record. */
 const LOOKED_AT_BYTES = 4096;
 
-/** Of images or labels in unsigned bytes. */
+/** IDX signatures of unsigned-byte labels and images. */
 const IDX = ["\0\0\x08\x01", "\0\0\x08\x03"];
 
-/**
- * @throws AlthingError `data.unreadable`, `data.empty`, `data.wrong_format` for a file that is no table, saying what it is
- */
+/** @throws AlthingError `data.unreadable`, `data.empty`, or `data.wrong_format` with the detected format */
 export async function fileKind(path: string): Promise<FileKind> {
 	const packed = await firstBytes(path);
 	const gzip = packed[0] === 0x1f && packed[1] === 0x8b;
@@ -55,7 +53,7 @@ async function firstBytes(path: string): Promise<Buffer> {
 		if (bytesRead === 0) throw empty(path);
 		return buffer.subarray(0, bytesRead);
 	} catch (error) {
-		// A folder opens, and does not read.
+		// A directory can be opened, but reading it fails.
 		if (error instanceof AlthingError) throw error;
 		throw unreadable(path, (error as NodeJS.ErrnoException).code ?? "unknown reason", error);
 	} finally {
@@ -63,12 +61,12 @@ async function firstBytes(path: string): Promise<Buffer> {
 	}
 }
 
-/** What the first bytes of a gzip file unpack to. */
+/** Decompresses the start of a gzip file. */
 async function unpackedStart(path: string, packed: Buffer): Promise<Buffer> {
 	const gunzip = createGunzip();
 	const unpacked = Promise.withResolvers<Buffer>();
 	gunzip.once("data", unpacked.resolve);
-	// Of bytes that end in the midst of a block, an error is all that comes after what there is.
+	// Truncated input yields its data first and then an error, which is ignored once resolved.
 	gunzip.once("error", () => unpacked.reject(brokenGzip(path)));
 	gunzip.once("end", () => unpacked.resolve(Buffer.alloc(0)));
 	gunzip.end(packed);

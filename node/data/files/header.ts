@@ -64,7 +64,7 @@ function hasNamesAsValues(row: readonly string[], rows: Rows, names: ReadonlySet
 /** The row that looks like a header; undefined if the first rows look like records. */
 export function likelyHeader(rows: Rows): number | undefined {
 	const first = rows.slice(0, MAX_ROWS_ABOVE);
-	// A title stands in few cells; the first row that fills its cells is the header, or a record below one with gaps.
+	// A title fills few cells. The first full row is the header, or a record below a header with gaps.
 	const { width } = commonWidth(rows);
 	const filled = (row: readonly string[]) => row.filter((cell) => cell.trim() !== "").length;
 	const fullWidth = Math.min(width, Math.max(...rows.map(lastFilled)));
@@ -73,7 +73,7 @@ export function likelyHeader(rows: Rows): number | undefined {
 	const isHeader = (place: number) =>
 		isNumbered(rows[place]!) || !looksLikeRecord(rows[place]!, rows.slice(place + 1));
 	if (isHeader(full)) return full;
-	// Records with gaps may stand between the header and the first full row.
+	// Records with gaps may come between the header and the first full row.
 	const above = [...first.keys()].slice(0, full).filter((place) => filled(first[place]!) * 2 >= width);
 	return (
 		above.findLast(isHeader) ??
@@ -89,7 +89,7 @@ export function isNumberLike(cell: string): boolean {
 	return /^[+-]?[.,]*\d[\d.,]*(?:e[+-]?\d+)?$/i.test(cell.trim());
 }
 
-/** As pandas names the columns of an array, with or without its index before them. */
+/** Whether a row numbers its columns as pandas does for an array, with or without an index column. */
 function isNumbered(row: readonly string[]): boolean {
 	const cells = row[0] === "" && row[1] === "0" && row.length > 2 ? row.slice(1) : row;
 	const first = Number(cells[0]);
@@ -100,12 +100,12 @@ export function holdsNumbers(rows: Rows, place: number): boolean {
 	return rows.filter((row) => isNumberLike(row[place] ?? "")).length * 2 >= rows.length;
 }
 
-/** Without empty rows, and without a header that comes again where files were joined. */
+/** Returns the other rows, without blank ones and without headers repeated by concatenation. */
 function otherRows(row: readonly string[], rows: Rows): Rows {
 	return rows.filter((other) => !isBlank(other) && other.some((cell, place) => cell !== row[place]));
 }
 
-/** Whether a row has numbers where the other rows have them, or texts that come again in them. */
+/** Whether a row has numbers where other rows do, or values that recur in them. */
 export function looksLikeRecord(row: readonly string[], rows: Rows): boolean {
 	const others = otherRows(row, rows);
 	return row.some((cell, place) => {
@@ -117,7 +117,7 @@ export function looksLikeRecord(row: readonly string[], rows: Rows): boolean {
 	});
 }
 
-/** The surest sign of a header whose names are not known. */
+/** Whether a row has text above a numeric column, the strongest sign of an unknown header. */
 export function hasTextAboveNumbers(row: readonly string[], below: Rows): boolean {
 	const others = otherRows(row, below);
 	return (

@@ -23,7 +23,7 @@ class JsonScan {
 	#isEscaped = false;
 	#line = 1;
 	#records = 0;
-	/** Of the record at hand. */
+	/** State of the current record. */
 	#firstLine = 1;
 	#bytes = 0;
 	#keys = 0;

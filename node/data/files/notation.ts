@@ -14,15 +14,15 @@ const POINT_NUMBER = /^[+-]?(?:\d{1,3}(?:,\d{3})+|\d*)\.(?:\d*)(?:e[+-]?\d+)?$/i
 const COMMA_NUMBER = /^[+-]?(?:\d{1,3}(?:\.\d{3})+|\d*),(?:\d*)(?:e[+-]?\d+)?$/i;
 const POINT_GROUPS = /^[+-]?[1-9]\d{0,2}(?:\.\d{3}){2,}$/;
 const COMMA_GROUPS = /^[+-]?[1-9]\d{0,2}(?:,\d{3}){2,}$/;
-/** One thousand two hundred, or little more than one. */
+/** Ambiguous between a thousands separator and a decimal mark, such as 1,200. */
 const EITHER = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/;
 const SLASH_DATE = /^(\d{1,2})\/(\d{1,2})\/\d{4}(?:$|[ T])/;
 /** A cell without one is none of the above. */
 const MARK = /[.,/]/;
 
 /**
- * @param cells of the records that were looked at
- * @param decimal as the operator says it
+ * @param cells the cells of the sampled records
+ * @param decimal the mark declared by the operator
  */
 export function notationOf(cells: Iterable<string>, decimal?: "." | ","): Notation {
 	let point = 0;

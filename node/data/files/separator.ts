@@ -13,7 +13,7 @@ export interface TextSample {
 	readonly text: string;
 	/** The text is all of the file. */
 	readonly isWhole: boolean;
-	/** Where it is known. */
+	/** The separator, if it is already known. */
 	readonly separator?: string | undefined;
 }
 
@@ -25,7 +25,7 @@ export interface SeparatedSample {
 }
 
 interface Choice extends SeparatedSample {
-	/** Names of the schema in one row. */
+	/** The largest number of schema column names found in one row. */
 	readonly known: number;
 	/** The most common number of cells, and the share of rows that have it; 0 for a single column. */
 	readonly width: number;
@@ -46,7 +46,7 @@ export function separated(
 	// Excel states it in a line of its own.
 	const stated = known ?? /^\ufeff?"?sep=(.)"?[\r\n]/i.exec(sample)?.[1];
 	if (stated !== undefined) return choiceOf(sample, stated);
-	// All that do not occur give the same single column: the first of them stands for the others.
+	// All absent separators give the same single column, so only the first is tried.
 	const absent = SEPARATORS.filter((separator) => !sample.includes(separator)).slice(1);
 	const best = SEPARATORS.filter((separator) => !absent.includes(separator))
 		.map((separator) => choiceOf(sample, separator))
@@ -62,7 +62,10 @@ function better(best: Choice, other: Choice): Choice {
 	return other.width > best.width ? other : best;
 }
 
-/** Cells have blanks in them, so only the schema's names, or numbers that nothing else uncovers, speak for blanks. */
+/**
+ * Cells may contain blanks, so blanks are chosen only if they reveal schema names, or numbers that no other
+ * separator does.
+ */
 function prefersBlanks(blanks: Choice, other: Choice): boolean {
 	if (blanks.known + other.known > 0) return blanks.known > other.known;
 	// The first row may be a header without a cell for the row names.
@@ -73,7 +76,7 @@ function prefersBlanks(blanks: Choice, other: Choice): boolean {
 	return hasNumbers(blanks) && !hasNumbers(other) && (other.share === 0 || other.separator === "\t");
 }
 
-/** Cells of the rows that a text begins with; the last one may be cut. */
+/** Parses the first rows of a text. The last row may be truncated. */
 export function rowsOf(
 	text: string,
 	separator: string,

@@ -93,7 +93,7 @@ function verdictOn(
 	return 2 * [first, ...whole].filter(isRecord).length > others.length + 1 ? "records" : "doubtful";
 }
 
-/** The cells of a line by itself: a quote counts only if it is closed at the end of a cell in the same line. */
+/** Parses a line in isolation. A quote counts only if it closes at the end of a cell on the same line. */
 function cellsOf(line: string, { separator, blankSeparated }: TextLayout): string[] {
 	const mark = `\\u${separator.charCodeAt(0).toString(16).padStart(4, "0")}`;
 	const cell = blankSeparated

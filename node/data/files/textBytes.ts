@@ -25,7 +25,10 @@ export interface PackedText {
 	readonly blankSeparated?: true | undefined;
 }
 
-/** The file's bytes, unpacked. @throws AlthingError `data.unreadable` */
+/**
+ * Yields the file's decompressed bytes.
+ * @throws AlthingError `data.unreadable`
+ */
 export async function* unpacked({ path, gzip, sheet }: PackedText): AsyncGenerator<Buffer> {
 	if (sheet !== undefined) {
 		yield* (await import("./workbook/sheetText.ts")).sheetText(path, sheet);
@@ -62,8 +65,8 @@ export function needsCopy({ sheet, blankSeparated }: PackedText, encoding: Encod
 }
 
 /**
- * A copy in UTF-8, in a folder that nobody else may look into: the engine reads files, and this encoding alone.
- * @param folder where to make that folder
+ * Writes a UTF-8 copy to a private directory, because DuckDB reads only files in that encoding.
+ * @param folder the parent of that directory
  */
 export async function utf8Copy(
 	text: PackedText,
@@ -71,7 +74,7 @@ export async function utf8Copy(
 	folder = tmpdir(),
 ): Promise<{ readonly path: string; remove(): void }> {
 	const own = await mkdtemp(join(folder, "althing-text-"));
-	// At once: the thread may leave right after it.
+	// Synchronous, because the thread may exit right afterward.
 	const remove = () => rmSync(own, { recursive: true, force: true });
 	const path = join(own, "records.csv");
 	try {

@@ -40,34 +40,33 @@ export const textFormatSchema = z.strictObject({
 	/** Cells of a record; the names of those that are ever filled are `columns`. */
 	cells: z.int().gte(1),
 	columns: z.array(z.string()),
-	/** What the engine must be told to bear: see textScan.ts. */
+	/** Irregularities that DuckDB must be configured to tolerate (see textScan.ts). */
 	oneLineEnd: z.boolean(),
 	blankRows: z.enum(["none", "whole", "short"]),
 	decimal: z.enum([".", ","]),
 	slashDates: z.enum(["day-first", "month-first"]).optional(),
 	records: z.int().gte(1),
-	/** Of the text, unpacked. */
+	/** The size of the decompressed text. */
 	bytes: z.int(),
 });
 export type TextFormat = z.infer<typeof textFormatSchema>;
 
 export interface TextExpectation {
-	/** Its names are the surest sign of the header, and name the columns of a file without one. */
+	/** The schema. Its column names identify the header, or name the columns of a headerless file. */
 	readonly description?: DatasetSchema | undefined;
-	/** As the operator says it, where the cells do not tell. */
+	/** The decimal mark declared by the operator. */
 	readonly decimal?: "." | "," | undefined;
 }
 
-/** What is looked at for the header, the separator and the notation. */
+/** The sample size for detecting the header, separator and notation. */
 const SAMPLE_BYTES = 2 ** 18;
 /** A sample with fewer lines is taken again, large enough for two of the longest. */
 const MIN_SAMPLE_LINES = 3;
 const NAMED_LINES = 5;
 
 /**
- * Reads all of the file once.
- * @throws AlthingError `data.unreadable`, `data.empty`, `data.no_header`, `data.malformed` naming all lines' faults,
- *   `data.past_limit`; never with a cell in it
+ * Detects the dialect and validates the whole file. Errors never quote a cell.
+ * @throws AlthingError `data.unreadable`, `data.empty`, `data.no_header`, `data.malformed`, `data.past_limit`
  */
 export async function textFormat(
 	file: PackedText,
@@ -116,8 +115,8 @@ function recordsAbove({ fullRowsAbove, records }: TextLayout): number {
 }
 
 /**
- * The format of a text that release 0.1 has registered, and read whole: commas, a header in the first line that has
- * one, records without a fault.
+ * Returns the dialect that release 0.1 assumed: commas, a header on the first non-blank line, and well-formed
+ * records.
  */
 export async function formerFormat(text: PackedText): Promise<TextFormat> {
 	const rows = rowsOf(new TextDecoder().decode(await startOf(text, SAMPLE_BYTES)), ",", true);

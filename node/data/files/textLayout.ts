@@ -61,7 +61,7 @@ export function layoutOf(sample: TextSample, description: DatasetSchema | undefi
 	};
 }
 
-/** Names the limit that a first line without an end is past, before any work on its cells. */
+/** Rejects an oversized first line before any work is done on its cells. */
 function requireFirstLineEnd({ path, text, isWhole }: TextSample): void {
 	const end = text.search(/[\r\n]/);
 	if (end >= 0 && end < MAX_COLUMNS) return;

@@ -12,14 +12,17 @@ const QUOTE = 3;
 const LINE_FEED = 4;
 const CARRIAGE_RETURN = 5;
 
-/** Where the scan stands in a cell: only blanks so far; in text; between quotes; behind a quote that may close it; behind it. */
+/**
+ * Scanner states within a cell: only blanks so far, unquoted text, inside quotes, after a possibly closing
+ * quote, and after the closing quote.
+ */
 const START = 0;
 const PLAIN = 1;
 const QUOTED = 2;
 const AT_QUOTE = 3;
 const CLOSED = 4;
 
-/** Lines that are named of those with the same fault. */
+/** The number of lines cited for each kind of fault. */
 const NAMED_LINES = 3;
 
 export interface Fault {
@@ -40,7 +43,9 @@ export interface TextStructure {
 	/** Rows without a value in any cell, which are no records: as many cells as the others, or fewer. */
 	readonly blankRows: "none" | "whole" | "short";
 	readonly faults: readonly Fault[];
-	/** First and last line of each record with a quoted cell that has line breaks and enough separators for a record. */
+	/**
+	 * The first and last line of each record whose multiline quoted cell has enough separators to be a record.
+	 */
 	readonly spans: readonly (readonly [first: number, last: number])[];
 }
 
@@ -64,7 +69,7 @@ export class TextScan {
 	readonly #headerRow: number;
 	readonly #firstRecordRow: number;
 	readonly #cells: number;
-	/** Separators that two stray quotes enclose at least. */
+	/** The minimum number of separators that two stray quotes enclose. */
 	readonly #swallowed: number;
 	readonly #linesAreRows: boolean;
 	readonly #isFilled: Uint8Array;
@@ -73,7 +78,7 @@ export class TextScan {
 	#afterReturn = false;
 	#line = 1;
 	#row = 0;
-	/** Of the row at hand. */
+	/** State of the current row. */
 	#firstLine = 1;
 	#cell = 0;
 	#filled = 0;
@@ -138,7 +143,7 @@ export class TextScan {
 	}
 
 	end(): TextStructure {
-		// Behind a lone quote, all further lines are one record: its length is not the fault.
+		// An unmatched quote makes all later lines one record, so its length is not the fault to report.
 		const isRunaway = this.#state === QUOTED && this.#line > this.#firstLine;
 		if (this.#state === QUOTED) this.#fault("open");
 		if (!isRunaway && (this.#hasBytes || this.#cell > 0 || this.#filled > 0)) this.#endRow(this.#bytes);
@@ -181,7 +186,7 @@ export class TextScan {
 
 	#lineEnd(kind: number, state: number, afterReturn: boolean, byte: number): number {
 		if (kind === LINE_FEED && afterReturn) {
-			// The second half of one line end, which was counted as a return alone.
+			// The LF of a CRLF whose CR was counted as a lone return.
 			this.#loneReturns--;
 			this.#pairs++;
 			if (state !== QUOTED) this.#firstByte = byte + 1;

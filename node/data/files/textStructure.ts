@@ -47,7 +47,7 @@ export async function checkText(
 	return { ...scanned, doubtfulLines: doubtful };
 }
 
-/** A letter beyond ASCII may come late, so the encoding is decided here too. */
+/** Also determines the encoding, because the first non-ASCII character may come late in the file. */
 async function scan(text: PackedText, guessed: Encoding, layout: ScannedLayout): Promise<Scanned> {
 	const structure = new TextScan(layout);
 	let encoding: Encoding = guessed.startsWith("utf-16") ? guessed : "utf-8";
@@ -62,7 +62,7 @@ async function scan(text: PackedText, guessed: Encoding, layout: ScannedLayout):
 		cut = whole.subarray(checked.length);
 		if (isAscii(checked)) continue;
 		if (isUtf8(checked)) hasLetters = true;
-		// Letters in UTF-8 are no text that anybody writes in another encoding.
+		// Valid multibyte UTF-8 is implausible in another encoding, so the file mixes two.
 		else if (hasLetters || /[^\0-\x7f\ufffd]/.test(checked.toString())) throw twoEncodings(text.path);
 		else encoding = "windows-1252";
 	}

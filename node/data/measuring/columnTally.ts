@@ -20,7 +20,7 @@ import { FrequentValues } from "./frequentValues.ts";
 export const FIRST_DATE_CELL = NUMBER_EDGES.length - 1;
 export const RANGE_CELLS = FIRST_DATE_CELL + DATE_EDGES.length - 1;
 
-/** Longer texts are no categories: queries could not name them. */
+/** Longer values are not treated as categories, because queries could not name them. */
 const MAX_VALUE_LENGTH = 200;
 const MAX_REMEMBERED = 4096;
 /** Bits for each record in the set of whole numbers: unrelated numbers are then rarely next to each other. */
@@ -85,7 +85,7 @@ export class ColumnTally {
 		if (this.#isValue(meaning)) this.#addValue(meaning.text);
 	}
 
-	/** A function to give all cells to once more, where there were too many values to count them in one pass. */
+	/** Returns a consumer for a second pass if there were too many values to count exactly in one. */
 	secondPass(): ((cell: string) => void) | undefined {
 		if (!this.#keys.needsRecount) return undefined;
 		this.#keys.recount();
@@ -149,7 +149,7 @@ export class ColumnTally {
 	#read(cell: string): Meaning {
 		const text = cell.replace(ZERO_FRACTION, "");
 		const missing = { kind: "missing", text, value: Number.NaN, cell: -1 } as const;
-		// "none" is as often an answer as a gap.
+		// "none" is as often an answer as a missing value.
 		if (isMissingWord(cell) && !isNone(cell)) return missing;
 		if (!MAY_BE_NUMBER_OR_DATE.test(cell))
 			return this.#isCode(cell, undefined) ? missing : { ...missing, kind: "text" };

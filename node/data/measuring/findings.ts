@@ -20,8 +20,8 @@ import type { FileTallies } from "./fileTallies.ts";
 import type { Declaration, MeasuredColumn, MeasuringPlan } from "./measuringPlan.ts";
 
 /**
- * What was found of each measured column, in the form of a declaration. Values are in the order of their noisy counts,
- * the most frequent first.
+ * The findings for each measured column, in the form of a declaration. Values are sorted by descending noisy
+ * count.
  */
 export type Findings = ReadonlyMap<string, Declaration>;
 
@@ -42,8 +42,8 @@ export function measureColumns(plan: MeasuringPlan, tallies: FileTallies): Findi
 }
 
 /**
- * The findings if the noise on every count were `sigmas` standard deviations. Exact, so only for deciding at the
- * operator's command line whether to spend budget: nothing of it may reach a schema.
+ * Returns the findings as if the noise on every count were `sigmas` standard deviations. The result is not
+ * private: it may only help the operator's CLI decide whether to spend budget, and must never reach a schema.
  */
 export function rehearseColumns(plan: MeasuringPlan, tallies: FileTallies, sigmas: number): Findings {
 	return findingsBy(plan, tallies, ({ cells, keys }, selection) => {

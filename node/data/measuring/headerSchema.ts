@@ -5,8 +5,8 @@
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 
 /**
- * Reads every file with this header, and learns nothing from it.
- * @param only the one column to read; default all
+ * Returns a schema that accepts any file with this header and reveals nothing about its records.
+ * @param only the one column to read; all columns by default
  */
 export function headerSchema(name: string, header: readonly string[], only?: string): DatasetSchema {
 	const names = [...new Set(header)];

@@ -14,10 +14,11 @@ import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";
 export const MAX_CATEGORIES = 1000;
 
 /**
- * No single cell can make the schema unfit for its file: every column takes missing and unreadable cells, and selected
- * classes take the labels that were too rare.
- * @param maxCategories the most frequent selected categories of each column are kept; declared ones all are
- * @returns undefined where the label has neither bounds nor two classes, or no feature is left
+ * Builds a schema that no single cell can violate: every column accepts missing and unreadable cells, and
+ * labels too rare to be selected map to a selected class.
+ * @param maxCategories how many of each column's most frequent selected categories are kept; declared ones
+ *   are all kept
+ * @returns undefined if the label has neither bounds nor two classes, or no feature is left
  */
 export function schemaOf(
 	name: string,

@@ -23,7 +23,7 @@ export interface MeasuringRequest {
 	readonly declared: ReadonlyMap<string, Declaration>;
 	/** The number of records, rounded up to two digits. */
 	readonly publicRows: number;
-	/** Of all histograms together. */
+	/** The total for all histograms. */
 	readonly epsilon: number;
 	readonly delta: number;
 }
@@ -32,7 +32,7 @@ export interface MeasuredColumn {
 	readonly name: string;
 	/** Whether it may turn out to hold numbers or dates. If so it has two releases, otherwise one. */
 	readonly findsBounds: boolean;
-	/** Of each of its releases. */
+	/** The parameters of each of its releases. */
 	readonly selection: Selection;
 }
 
@@ -41,9 +41,11 @@ export interface MeasuringPlan extends MeasuringRequest {
 	readonly isSmall: boolean;
 	/** Empty where nothing is measured and nothing charged. */
 	readonly columns: readonly MeasuredColumn[];
-	/** Of the one Gaussian mechanism that all releases compose to. */
+	/** The noise multiplier of the single Gaussian mechanism to which all releases compose. */
 	readonly noiseMultiplier: number;
-	/** Probability that the thresholds let a key pass that one record made a candidate; part of `delta`. */
+	/**
+	 * The probability that a key made a candidate by one record passes the thresholds. It is part of `delta`.
+	 */
 	readonly selectionDelta: number;
 }
 
@@ -54,7 +56,9 @@ const ROWS_PER_SIGMA_FOR_BOUNDS = 20;
 /** Records per sigma from which a value that half of the records have is found reliably. */
 const ROWS_PER_SIGMA_FOR_VALUES = 14;
 
-/** Plans the most that the file's size allows: all columns, their categories only, or the label's classes only. */
+/**
+ * Plans as much as the file's size allows: all columns, only their categories, or only the label's classes.
+ */
 export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
 	const { header, label, declared, publicRows, epsilon, delta } = request;
 	const features = header.filter((name) => name !== label && !declared.has(name) && !isIdentifierName(name));

@@ -85,7 +85,7 @@ interface Likeness {
 	readonly distance: number;
 }
 
-/** Estimates both figures from the values below both thresholds, by merging the sorted samples. */
+/** Estimates both quantities from the values below both thresholds, by merging the sorted samples. */
 function compared(first: ColumnProfile, second: ColumnProfile): Likeness {
 	const threshold = Math.min(first.threshold, second.threshold);
 	let [i, j, massA, massB, commonA, commonB, difference] = [0, 0, 0, 0, 0, 0, 0];

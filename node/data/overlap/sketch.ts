@@ -32,7 +32,9 @@ export interface Sketch {
 	readonly detail?: SketchDetail | undefined;
 }
 
-/** Whoever has the key can invert a token, so this part of a sketch is as sensitive as the sampled records. */
+/**
+ * Anyone with the key can invert a token, so this part of a sketch is as sensitive as the sampled records.
+ */
 export interface SketchDetail {
 	/** [sampled rows x columns], row by row. */
 	readonly tokens: Uint32Array;

@@ -3,9 +3,9 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PostgresTable } from "./postgres/postgresConnection.ts";
 import type { RemoteFile } from "./remoteSource.ts";
 
-/** What an operator gives beside an address. */
+/** Options that accompany an address. */
 export interface AddressOptions {
-	/** Postgres: the table or view, `public` being its schema unless one is named. */
+	/** The Postgres table or view. Its schema defaults to `public`. */
 	readonly table?: string | undefined;
 	/** File with the credentials: required for Postgres, optional for S3. */
 	readonly credentials?: string | undefined;
@@ -39,7 +39,7 @@ export function parseAddress(
 function urlOf(text: string): URL {
 	if (!URL.canParse(text)) throw refuse("it is not a valid address");
 	const url = new URL(text);
-	// It would be kept, shown and logged with the address.
+	// Addresses are stored, displayed and logged.
 	if (url.username !== "" || url.password !== "")
 		throw refuse("it must not contain a user or password; put them in a file and pass it with --credentials");
 	if (url.search !== "" || url.hash !== "") throw refuse("it must end with its path, without ? or #");

@@ -13,30 +13,30 @@ import { sqlName, sqlText } from "./engine/lockedEngine.ts";
 import type { Table } from "./engine/table.ts";
 import { isNumeric, textSql } from "./engine/tableTexts.ts";
 
-/** What is asked of the engine for one column, and where the numbers go that are made of it. */
+/** One SQL expression to fetch, its decoder, and the buffers for its codes. */
 export interface Asked {
 	readonly sql: string;
 	readonly reader: TextColumn | NumberColumn;
-	/** Places in the pass's room. */
+	/** Indices of the pass's buffers. */
 	readonly into: readonly number[];
 }
 
 interface WantedText {
 	readonly codes: CellCode[];
 	readonly rooms: number[];
-	/** Texts of a public list that stand in the column again and again. */
+	/** Listed categories, which are expected to repeat. */
 	listed: readonly string[];
-	/** Whether anything but the value by itself is made of the text. */
+	/** Whether the column is decoded for the schema, and not only for its raw code. */
 	isDescribed: boolean;
 }
 
-/** Collects what is wanted of each column, so that it is read once. */
+/** Collects the codes needed from each column, so that it is fetched once. */
 export class ColumnPlan {
 	readonly #table: Table;
-	/** What is made of a column's number, by its place, and of its text, by its SQL. */
+	/** The decoders of numeric columns by index, and of text columns by SQL expression. */
 	readonly #numbers = new Map<number, { readonly codes: NumberCode[]; readonly rooms: number[] }>();
 	readonly #texts = new Map<string, WantedText>();
-	/** By place of a text column that no schema names: the room of its canonical codes. */
+	/** The buffer for the canonical codes of each text column outside the schema, by column index. */
 	readonly #undescribed = new Map<number, number>();
 	readonly #codes: ColumnCodes;
 	rooms = 0;
@@ -46,7 +46,7 @@ export class ColumnPlan {
 		this.#table = table;
 	}
 
-	/** @returns the room of a described column's codes */
+	/** @returns the index of the buffer for a schema column's codes */
 	code(place: number, as: FeatureColumn): number {
 		const column = this.#table.columns[place]!;
 		const { name, type } = column;
@@ -59,7 +59,7 @@ export class ColumnPlan {
 		return this.#text(wanted, type === "BOOLEAN" ? booleanCodeOf(as, codeOf) : codeOf(as));
 	}
 
-	/** @returns the room of a column as it stands */
+	/** @returns the index of the buffer for a column's raw codes */
 	value(place: number): number {
 		if (this.#isNumeric(place)) return this.#number(place, legacyRawNumber);
 		// Stored splits rest on the engine's own text of a zoned timestamp, not on its local time.
@@ -67,7 +67,10 @@ export class ColumnPlan {
 		return this.#text(this.#wanted(textSql({ sqlName: name, type })), legacyRawCodeOf(this.#table.notation));
 	}
 
-	/** Must follow all calls of {@link code}. @returns the room of a column's canonical codes */
+	/**
+	 * Must follow all calls of {@link code}.
+	 * @returns the index of the buffer for a column's canonical codes
+	 */
 	canonical(place: number): number {
 		const isFloat32 = this.#table.columns[place]!.type === "FLOAT";
 		if (this.#isNumeric(place)) return this.#number(place, isFloat32 ? canonicalFloat32 : canonicalNumber);
@@ -126,7 +129,10 @@ export class ColumnPlan {
 	}
 }
 
-/** Before the place of a listed text that is too long to come with its cell: to fetch it costs more than all else. */
+/**
+ * Prefixes the index that replaces a long category. Fetching strings that DuckDB does not inline dominates
+ * the cost of a pass.
+ */
 const ALIAS = "\u0001";
 
 function aliased(text: string, long: readonly string[]): string {
@@ -140,7 +146,7 @@ function unaliased(code: CellCode, long: readonly string[]): CellCode {
 	return (text) => code(text.startsWith(ALIAS) ? long[Number(text.slice(1))]! : text);
 }
 
-/** Of a text that nothing is made of but its value by itself: `shortened` in files/legacyRawCode.ts has the same. */
+/** Shortens a text that is needed only for its raw code. Must match `shortened` in files/legacyRawCode.ts. */
 function digested(text: string): string {
 	const edge = (side: string) => `${side}(${text}, 1) BETWEEN '!' AND '~'`;
 	const isComposed = `strlen(${text}) = length(${text}) OR regexp_full_match(${text}, '${COMPOSED}')`;

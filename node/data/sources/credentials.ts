@@ -9,7 +9,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { decodedText } from "../../../src/data/textEncoding.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
 
-/** Of a Postgres role. */
+/** The credentials of a Postgres role. */
 export const databaseCredentialsSchema = z.strictObject({
 	user: z.string().min(1),
 	password: z.string(),
@@ -17,13 +17,13 @@ export const databaseCredentialsSchema = z.strictObject({
 	certificateAuthority: z.string().min(1).optional(),
 });
 
-/** Of an S3 bucket. */
+/** The credentials of an S3 bucket. */
 export const bucketCredentialsSchema = z.strictObject({
 	keyId: z.string().min(1),
 	secret: z.string().min(1),
 	sessionToken: z.string().min(1).optional(),
 	region: z.string().min(1).optional(),
-	/** Host of a store that is not Amazon's. */
+	/** The host of an S3-compatible store. */
 	endpoint: z.string().min(1).optional(),
 });
 

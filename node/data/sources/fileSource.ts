@@ -28,7 +28,7 @@ export async function openFile(
 	options: FileOptions,
 ): Promise<RecordSource> {
 	if (file.kind === "idx") return openIdx(file.path, description);
-	// Release 0.1 has registered numbers alone.
+	// Release 0.1 supported only numeric columns.
 	const texts = file.format === undefined ? [] : file.texts;
 	const { table, engine } = await openTable(file, options, (columns) =>
 		plainPlaces(description, columns, `Data file ${file.path}`, texts),

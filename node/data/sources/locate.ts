@@ -6,7 +6,7 @@ import type { StreamedLocation, UnreadFile } from "./location.ts";
 export interface NamedPlace extends AddressOptions {
 	/** Absolute path, or an address. */
 	readonly path: string;
-	/** How a file writes its numbers, where it does not tell. */
+	/** The declared decimal mark. */
 	readonly decimal?: "point" | "comma" | undefined;
 	readonly sheet?: string | undefined;
 }

@@ -16,14 +16,14 @@ const formats = decidedFormatsSchema.optional();
 const fileLocationSchema = z.strictObject({
 	kind: z.enum(["csv", "json", "parquet", "idx"]),
 	path: z.string(),
-	/** Of the file when it was registered: another size or time means other records. */
+	/** The file's size and modification time at registration. A difference means that it has changed. */
 	sizeBytes: z.number(),
 	modifiedMs: z.number(),
-	/** Of a JSON file: absent where an earlier release registered it. */
+	/** The record count of a JSON file. Absent if an earlier release registered it. */
 	records: z.int().optional(),
-	/** Of a CSV file, which a workbook is read as too: absent where release 0.1 registered it. */
+	/** The dialect of a CSV file or workbook. Absent if release 0.1 registered it. */
 	format: textFormatSchema.optional(),
-	/** Of a CSV file: places of columns that are read as texts, since some of their cells are no plain numbers. */
+	/** The indices of CSV columns that are read as text, because some cells are not plain numbers. */
 	texts: z.array(z.int()).optional(),
 	formats,
 });
@@ -50,32 +50,32 @@ export const locationSchema = z.discriminatedUnion("kind", [
 ]);
 export type StreamedLocation = z.infer<typeof locationSchema>;
 
-/** A file that nobody has looked into yet. */
+/** A file whose format has not been detected yet. */
 export interface UnreadFile {
 	readonly kind: "file";
 	readonly path: string;
-	/** As the operator says it, where the file does not tell. */
+	/** The decimal mark declared by the operator. */
 	readonly decimal?: "." | "," | undefined;
 	readonly stated?: StatedFormats | undefined;
-	/** Of a workbook; required if several sheets may hold the table. */
+	/** The worksheet to read. Required if several may hold the table. */
 	readonly sheet?: string | undefined;
 }
 
-/** What reading may take of this machine, from the node's configuration. */
+/** Resource limits for reading, from the node's configuration. */
 export interface StreamSettings {
 	/** For the batches of one job. */
 	readonly batchMemoryMiB: number;
 	/** For one reading engine. */
 	readonly engineMemoryMiB: number;
 	readonly engineThreads: number;
-	/** Left out where nothing remote may be read. */
+	/** Absent if remote sources are not allowed. */
 	readonly remote?: RemoteSettings | undefined;
-	/** Where copies of texts in other encodings stand while they are read; the system's temporary folder by default. */
+	/** The directory for temporary UTF-8 copies. Defaults to the system's temporary directory. */
 	readonly copiesFolder?: string | undefined;
 }
 
 /**
- * Looks into a file, all of it unless it is Parquet or IDX.
+ * Detects a file's format. This reads the whole file, unless it is Parquet or IDX.
  * @throws AlthingError `data.*`: see fileKind, findSheet, textFormat and countJsonRecords
  */
 export async function recognized(
@@ -97,7 +97,11 @@ export async function recognized(
 	return { kind: "csv", ...file, format: await textFormat({ path, gzip, sheet }, { description, decimal }) };
 }
 
-/** Of a file on this machine; elsewhere the number of records tells. @throws AlthingError `data.changed` */
+/**
+ * Checks a local file's size and modification time. Other sources are checked by their record count during a
+ * pass.
+ * @throws AlthingError `data.changed`
+ */
 export async function requireUnchanged(location: StreamedLocation): Promise<void> {
 	if (location.kind === "postgres" || location.kind === "remote") return;
 	const found = await stampOf(location.path).catch(() => undefined);

@@ -13,9 +13,8 @@ import { withFormats } from "./sourceFormats.ts";
 import type { TableSourceOptions } from "./tableSource.ts";
 
 /**
- * Loads the reader of this kind of location: a thread that only knows where records lie has none.
- * @param options what is read
- * @throws AlthingError `data.*`; `data.changed` when a file is not the one that was registered
+ * Opens a location. Readers are imported lazily, so that threads which read no records do not load them.
+ * @throws AlthingError `data.*`, including `data.changed` if a file differs from the registered one
  */
 export async function openLocation(
 	location: StreamedLocation | UnreadFile,

@@ -12,11 +12,11 @@ import { parquetTable } from "./tables/parquetTable.ts";
 
 export interface RemoteFile {
 	readonly url: string;
-	/** Of the bucket; without it, what anybody may read. */
+	/** The bucket's credentials. Without them, access is anonymous. */
 	readonly credentialsFile?: string | undefined;
 }
 
-/** What the configuration says of remote files; undefined where none may be read. */
+/** The node's configuration for remote files. */
 export interface RemoteSettings {
 	/** Where the httpfs extension is installed. */
 	readonly extensionDirectory: string;
@@ -66,7 +66,7 @@ export async function openRemote(
 	}
 }
 
-/** The statement that gives the engine the bucket's credentials, for this file alone. */
+/** Returns the statement that gives DuckDB the bucket's credentials, scoped to this file. */
 async function secretOf(file: string, url: string): Promise<string> {
 	const { keyId, secret, sessionToken, region, endpoint } = await readCredentials(
 		file,

@@ -15,7 +15,7 @@ import { describedColumns, rowNamesWarning } from "./engine/rowNames.ts";
 import { labelColumn } from "./engine/table.ts";
 import type { StreamedLocation } from "./location.ts";
 
-/** Whether 1.234 is little more than one in a source of this kind, where no cell shows it. */
+/** Returns how strongly this kind of source implies that the point in 1.234 is a decimal mark. */
 export function pointConventionOf({
 	kind,
 	format,

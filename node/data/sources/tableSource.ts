@@ -27,9 +27,9 @@ export interface TableSourceOptions {
 	readonly raw: boolean;
 	/** Hand out {@link ColumnChunk.cells}. */
 	readonly cells?: boolean;
-	/** Read the key column alone. */
+	/** Read only the key columns. */
 	readonly keysOnly?: boolean;
-	/** As they were decided at registration. */
+	/** The formats detected at registration. */
 	readonly formats?: DecidedFormats | undefined;
 }
 
@@ -43,7 +43,7 @@ export class TableSource implements RecordSource {
 	readonly #engine: LockedEngine;
 	readonly #table: Table;
 	readonly #asked: readonly Asked[];
-	/** Places in the pass's room. */
+	/** Indices of the pass's buffers. */
 	readonly #features: readonly number[];
 	readonly #label: number | undefined;
 	readonly #raw: readonly number[];

@@ -33,14 +33,14 @@ import type { GlobalState } from "../../../src/techniques/training/release/globa
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 
-/** Records that an evaluation or a gradient takes at a time. */
+/** The block size for evaluation and full gradients. */
 const BLOCK_ROWS = 2048;
 
 export interface JobStreamOptions extends JobRecords {
 	readonly spec: ResolvedJobSpec;
 	readonly plan: TrainingPlan;
 	readonly backend: BackendName;
-	/** Shuffle local epochs; of the system CSPRNG, unless a test passes a named seeded source. */
+	/** Randomness for shuffling local epochs. Defaults to the system CSPRNG. */
 	readonly words?: RandomWords;
 }
 
@@ -48,12 +48,12 @@ export class JobStream {
 	readonly #options: JobStreamOptions;
 	readonly #work: StreamedWork;
 	readonly #roundsAPass: number;
-	/** Records that wait while local epochs are shuffled; 0 for jobs without any. */
+	/** The size of the shuffle window, or 0 for jobs without local epochs. */
 	readonly #windowRows: number;
 	#trainer: Promise<Trainer> | undefined;
 	readonly #planned: PlannedRounds | undefined;
 	#turn: Promise<unknown> = Promise.resolve();
-	/** The held-out records, where they fit. */
+	/** The cached test set, if it fits. */
 	#heldOut: Rows | undefined;
 
 	/** @throws AlthingError `data.cannot_stream`, `data.streaming_memory` */
@@ -79,14 +79,14 @@ export class JobStream {
 		this.#windowRows = work.kind === "epochs" ? shuffleRows(spec.training, here) : 0;
 	}
 
-	/** Rounds that one pass is planned for; 0 where every round takes a pass. */
+	/** The number of rounds served by one pass, or 0 if each round makes its own. */
 	get roundsAPass(): number {
 		return this.#roundsAPass;
 	}
 
 	/**
-	 * One round after another, however they are asked for.
-	 * @param own what the site keeps for itself, for local epochs that go by it
+	 * Computes the data of one round. Concurrent calls are serialized.
+	 * @param own the participant's local state, which local epochs may use
 	 * @throws AlthingError `data.*`, `learning.*`
 	 */
 	round(round: number, state: GlobalState, own: LocalState = NEW_SITE): Promise<StreamedRound> {
@@ -124,7 +124,7 @@ export class JobStream {
 		}
 	}
 
-	/** Forgets what was planned and gives back all memory; the signal has ended the passes. */
+	/** Discards planned batches and frees all memory. The signal must already have ended the passes. */
 	async close(): Promise<void> {
 		await this.#turn;
 		await this.#planned?.close();
@@ -133,7 +133,9 @@ export class JobStream {
 		await (await this.#trainer?.catch(() => undefined))?.dispose();
 	}
 
-	/** The sum of all training records' gradients at the common parameters, in a pass that serves others as well. */
+	/**
+	 * Sums the gradients of all training records at the global parameters, in a pass that also serves `others`.
+	 */
 	async #gradient(
 		{ parameters }: GlobalState,
 		others: readonly EveryRecord[],
@@ -154,8 +156,8 @@ export class JobStream {
 	}
 
 	/**
-	 * Local epochs, a pass each; the first serves others as well, and is read to its end also where
-	 * training diverges: what that means for the round is not the stream's to say.
+	 * Runs local epochs, one pass each. The first pass also serves `others`, and is completed even if training
+	 * diverges. The caller decides how divergence affects the round.
 	 */
 	async #epochs(
 		round: number,
@@ -195,14 +197,17 @@ export class JobStream {
 				} finally {
 					window.wipe();
 				}
-				// Nothing is left to be learned.
+				// Skip the remaining epochs.
 				if (!finite) throw diverged();
 			}),
 		);
 		return trained ?? "diverged";
 	}
 
-	/** Evaluates the common parameters: what a pass has to show for it, and the result when the pass has ended. */
+	/**
+	 * Prepares an evaluation of the global model: the consumers to add to a pass, and the result once it has
+	 * ended.
+	 */
 	async #evaluating({ parameters }: GlobalState): Promise<{
 		readonly every: readonly EveryRecord[];
 		result(): Promise<Evaluation>;
@@ -237,7 +242,7 @@ export class JobStream {
 		return this.#trainer;
 	}
 
-	/** A quarter of the memory is for held-out records, if they fit into it. */
+	/** Allocates a cache for the test set if it fits in a quarter of the batch memory. */
 	#roomForHeldOut(): { readonly rows: Rows; add(block: Rows): void } | undefined {
 		const { records, batchMemoryMiB } = this.#options;
 		const { heldOutRows } = records;
@@ -257,7 +262,7 @@ export class JobStream {
 	}
 }
 
-/** Without what there is none of. */
+/** Drops undefined properties. */
 function given<T extends object>(parts: T): { [Key in keyof T]?: NonNullable<T[Key]> } {
 	return Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined)) as never;
 }

@@ -18,9 +18,9 @@ import { type RegisteredDataset, splitKind } from "../registered.ts";
 import type { StreamSettings } from "../sources/location.ts";
 
 export interface StreamOffer {
-	/** Memory that a job takes for its records. */
+	/** The memory that a job needs for its records. */
 	readonly bytes: number;
-	/** Why a job's rounds cannot be fed in passes, if they cannot. */
+	/** Returns the reason why a job cannot be streamed, if any. */
 	refusal(passes: Passes): AlthingError | undefined;
 }
 

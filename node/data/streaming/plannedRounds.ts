@@ -34,7 +34,7 @@ export class PlannedRounds {
 		this.#schedule = schedule;
 	}
 
-	/** Forgets what was planned; the signal has ended the passes. */
+	/** Discards planned batches. The signal must already have ended the passes. */
 	async close(): Promise<void> {
 		for (const planning of [this.#current, this.#ahead]) {
 			discard(planning);
@@ -44,7 +44,10 @@ export class PlannedRounds {
 		this.#ahead = undefined;
 	}
 
-	/** One for each step of the round. Not to be called while an earlier call is under way. @throws AlthingError `data.*` */
+	/**
+	 * Returns one batch for each step of the round. Calls must not overlap.
+	 * @throws AlthingError `data.*`
+	 */
 	async batchesOf(round: number): Promise<Rows[]> {
 		const { stepsPerRound, rounds } = this.#schedule;
 		if (!(await offers(this.#current, round, stepsPerRound))) {
@@ -81,7 +84,7 @@ export class PlannedRounds {
 			steps: Math.max(1, endRound - firstRound) * stepsPerRound,
 		};
 		const batches = passOfJob(this.#records, { plan, signal }).then((result) => result.batches!);
-		// Heard of when a round asks for it.
+		// The error surfaces when a round awaits these batches.
 		batches.catch(() => {});
 		return { firstRound, endRound, batches, stop };
 	}

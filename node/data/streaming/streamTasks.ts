@@ -20,9 +20,9 @@ import type { Sketch } from "../overlap/sketch.ts";
 import type { FileLocation, StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
 import type { StreamedRecords } from "./jobRecords.ts";
 
-/** What a thread is started with: the records, and what they may take. */
+/** A dataset's location, schema and split, with the limits for reading it. */
 export interface StreamedSet {
-	/** A file that nobody has looked into is one that is to be registered, or that release 0.1 registered. */
+	/** An unread file is either being registered, or was registered by release 0.1. */
 	readonly location: StreamedLocation | UnreadFile;
 	readonly description: DatasetSchema;
 	readonly splitKey: Uint8Array;
@@ -35,15 +35,15 @@ export interface SurveyedSet extends StreamedSet {
 	readonly sketchKey?: Uint8Array;
 	/** What the operator states about the formats of the columns. */
 	readonly stated?: StatedFormats | undefined;
-	/** Of a registered dataset that is read again: its formats are not decided anew. */
+	/** The stored formats of a registered dataset, which are not detected again. */
 	readonly known?: Pick<FileLocation, "formats" | "texts">;
 }
 
-/** Of a set that is registered. */
+/** A registered dataset, with its record counts. */
 export interface RegisteredStream extends StreamedSet, StreamedRecords {}
 
 export type StreamTask =
-	/** Looks into a file, and reads every record once: each must be usable, and both parts are counted. */
+	/** Detects the format, validates every record, and counts the training and test sets. */
 	| { readonly kind: "survey"; readonly set: SurveyedSet }
 	/** Compares the sketch of a dataset with earlier ones, and reads `set` again if samples cannot decide. */
 	| {
@@ -53,9 +53,9 @@ export type StreamTask =
 			readonly earlier: readonly Sketch[];
 			readonly set: StreamedSet | undefined;
 	  }
-	/** Brings all records into memory: both parts as a model takes them. */
+	/** Loads the encoded training and test sets into memory. */
 	| { readonly kind: "collect"; readonly set: RegisteredStream }
-	/** Brings all records into memory, in the codes that `prepare` and queries take. */
+	/** Loads all records into memory as unscaled codes, for `prepare` and queries. */
 	| { readonly kind: "records"; readonly set: RegisteredStream; readonly withKeys: boolean }
 	| {
 			readonly kind: "round";
@@ -65,7 +65,7 @@ export type StreamTask =
 			readonly backend: BackendName;
 			readonly round: number;
 			readonly state: Uint8Array;
-			/** What the site keeps of the job for itself, encoded; undefined for nothing. */
+			/** The participant's encoded local state, if any. */
 			readonly own?: Uint8Array | undefined;
 	  }
 	| {
@@ -76,22 +76,22 @@ export type StreamTask =
 			readonly state: Uint8Array;
 	  }
 	| { readonly kind: "sums"; readonly set: RegisteredStream; readonly query: QuerySpec }
-	/** Show the held-out records to a model. */
+	/** Evaluates a model on the test set. */
 	| { readonly kind: "figures"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
 	| { readonly kind: "tally"; readonly set: RegisteredStream; readonly question: SiteQuestion }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
-	/** Gives back what a job holds, before its thread ends. */
+	/** Frees a job's resources before its thread exits. */
 	| { readonly kind: "close" };
 
 export interface Surveyed {
 	readonly location: StreamedLocation;
-	/** Of the features. */
+	/** The names of the feature columns. */
 	readonly columns: readonly string[];
 	/** As asked for, or `cells` if there are too many rows to count their occurrences. */
 	readonly split: SplitKind;
 	/** A digest of the names of the columns that the split hashes. */
 	readonly dealtBy: string;
-	/** As a registered dataset has them. */
+	/** The digests stored with a registered dataset. */
 	readonly content: string;
 	readonly fingerprint: string;
 	/** Absent for a legacy split. */

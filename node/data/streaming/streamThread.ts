@@ -9,8 +9,8 @@ import { type ReplyMessage, restoreError, type TaskMessage } from "../../workers
 import type { StreamResult, StreamTask } from "./streamTasks.ts";
 
 /**
- * Small, so that it is collected often: the engine's chunks, half a megabyte each, are given back with
- * the objects that stand for them. Passes then take some 90 MiB less, and no more CPU time.
+ * A small young generation is collected often, which promptly frees DuckDB's chunks of half a megabyte each.
+ * This saves about 90 MiB per pass at no CPU cost.
  */
 const YOUNG_GENERATION_MIB = 3;
 
@@ -59,7 +59,7 @@ export class StreamThread {
 		return this.#ended !== undefined;
 	}
 
-	/** Ends what runs, and resolves when the thread has left and its memory is given back. */
+	/** Cancels all tasks, and resolves when the thread has exited. */
 	async close(): Promise<void> {
 		if (this.#ended === undefined) await this.run({ kind: "close" }).catch(() => {});
 		await this.#exit;

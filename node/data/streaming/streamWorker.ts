@@ -23,7 +23,7 @@ let stream: Promise<JobStream> | undefined;
 let histograms: Promise<HistogramStream> | undefined;
 /** Ends every pass of this thread. */
 const ending = new AbortController();
-/** What must have ended before the thread may leave. */
+/** Tasks that must settle before the thread exits. */
 const underWay = new Set<Promise<unknown>>();
 
 function recordsOf(set: RegisteredStream): JobRecords {
@@ -37,7 +37,7 @@ function recordsOf(set: RegisteredStream): JobRecords {
 }
 
 function streamOf({ set, spec, plan, backend }: Extract<StreamTask, { kind: "round" }>): Promise<JobStream> {
-	// With the training engine, which the other tasks need not wait for.
+	// Imported lazily, so that other tasks do not wait for the training engine to load.
 	stream ??= import("./jobStream.ts").then(
 		(jobs) => new jobs.JobStream({ ...recordsOf(set), spec, plan, backend }),
 	);
@@ -144,7 +144,7 @@ async function close(): Promise<TaskOutcome<StreamResult>> {
 	ending.abort();
 	await Promise.allSettled(underWay);
 	await (await (stream ?? histograms)?.catch(() => undefined))?.close();
-	// After the answer has left.
+	// Exit after the reply has been sent.
 	setImmediate(() => process.exit(0));
 	return { result: { kind: "closed" } };
 }

@@ -23,7 +23,7 @@ const IDLE_MS = 20_000;
 
 export class DataStreams {
 	readonly #jobs = new Map<string, StreamThread>();
-	/** Of all but jobs' rounds. */
+	/** The threads of all tasks other than job rounds. */
 	readonly #passing = new Set<StreamThread>();
 	#idle: { readonly thread: StreamThread; readonly timer: NodeJS.Timeout } | undefined;
 	#collectedMs = Number.NEGATIVE_INFINITY;
@@ -48,7 +48,10 @@ export class DataStreams {
 		return answer(await this.#ofJob(jobId, { kind: "round", ...task }), "round").round;
 	}
 
-	/** The exact sums of a round of a job for tables, computed in the job's own thread. @throws AlthingError `data.*` */
+	/**
+	 * Returns the exact histogram sums of a boosted-tree round, computed on the job's thread.
+	 * @throws AlthingError `data.*`
+	 */
 	async histograms(
 		jobId: string,
 		task: Omit<Extract<StreamTask, { kind: "histograms" }>, "kind">,
@@ -76,7 +79,10 @@ export class DataStreams {
 		}
 	}
 
-	/** Looks into a set that is to be registered, and reads it once. @throws AlthingError `data.*` */
+	/**
+	 * Runs the registration pass over a new dataset.
+	 * @throws AlthingError `data.*`
+	 */
 	async survey(set: SurveyedSet): Promise<Surveyed> {
 		return answer(await this.#once({ kind: "survey", set }), "surveyed").surveyed;
 	}
@@ -92,16 +98,22 @@ export class DataStreams {
 		return this.#stopped;
 	}
 
-	/** Both parts as a model takes them, in memory that threads share. @throws AlthingError `data.*` */
+	/**
+	 * Returns the encoded training and test sets, in shared memory.
+	 * @throws AlthingError `data.*`
+	 */
 	async collect(set: RegisteredStream): Promise<SplitDataset> {
 		const { parts } = answer(await this.#once({ kind: "collect", set }), "collected");
-		// A job that has its records needs no reader, which takes 25 MB; a series of short jobs does.
+		// An idle reader takes 25 MB, so it is kept only during a series of short jobs.
 		if (performance.now() - this.#collectedMs > IDLE_MS) void this.#takeIdle()?.close();
 		this.#collectedMs = performance.now();
 		return parts;
 	}
 
-	/** All records in the codes that `prepare` and queries take. @throws AlthingError `data.*` */
+	/**
+	 * Returns all records as unscaled codes, for `prepare` and queries.
+	 * @throws AlthingError `data.*`
+	 */
 	async records(set: RegisteredStream, withKeys: boolean): Promise<CodedRecords> {
 		return answer(await this.#once({ kind: "records", set, withKeys }), "records").records;
 	}
@@ -111,7 +123,10 @@ export class DataStreams {
 		return answer(await this.#once({ kind: "sums", set, query }), "sums").sums;
 	}
 
-	/** How a model does on the held-out records, exactly. @throws AlthingError `data.*`, `learning.*` */
+	/**
+	 * Returns a model's exact metrics on the test set.
+	 * @throws AlthingError `data.*`, `learning.*`
+	 */
 	async figures(set: RegisteredStream, question: EvaluationRequest): Promise<Figures> {
 		return answer(await this.#once({ kind: "figures", set, question }), "figures").figures;
 	}
@@ -130,7 +145,7 @@ export class DataStreams {
 		return answer(await this.#once(task), "keys").result as KeyPassResult<Kind>;
 	}
 
-	/** The job has ended: its thread and all it held are given back. */
+	/** Stops a finished job's thread and frees its memory. */
 	async forget(jobId: string): Promise<void> {
 		const thread = this.#jobs.get(jobId);
 		this.#jobs.delete(jobId);
@@ -163,7 +178,7 @@ export class DataStreams {
 		return idle?.thread;
 	}
 
-	/** For a while, unless one waits already. */
+	/** Keeps a thread for reuse, unless one is already idle. */
 	#keep(thread: StreamThread): void {
 		if (this.#stopped || this.#idle !== undefined || thread.hasEnded) {
 			void thread.close();

@@ -73,7 +73,7 @@ async function surveyAt(
 					heldOutRows: found.heldOutRows,
 					occurrences: { assignment: found.assignment, repeatedRows: found.repeatedRows },
 				};
-		// What was counted must be what was registered.
+		// The file must not have changed while it was counted.
 		await requireUnchanged(location);
 		const repeated = keys.finish();
 		return {
@@ -116,7 +116,7 @@ function requireRecords(
 	throw order ? new AlthingError(problem.code, `${problem.message} ${order}`, problem.facts) : problem;
 }
 
-/** Of a set that keeps the split which release 0.1 gave it. */
+/** Counts the test set of a dataset that keeps its split from release 0.1. */
 async function heldOutOfScaled(
 	source: RecordSource,
 	description: DatasetSchema,

@@ -13,10 +13,12 @@ import { runTrial } from "../trial.ts";
 import { clusters } from "./clusters.ts";
 import { heldOutBeside, releasedResult, type SizedJob } from "./releasedResult.ts";
 
-/** Of accuracy, or a regression's mean absolute error. The interval is the band, for one run of the job. */
+/**
+ * A forecast of accuracy, or of a regression's mean absolute error, with a prediction interval for one run.
+ */
 export interface Forecast extends Estimated {
 	readonly trials: number;
-	/** That a trial trained on: fewer than the job's where the stand-in has no more. */
+	/** The number of training records per trial. It is smaller than the job's if the stand-in is too small. */
 	readonly simulatedRecords: number;
 }
 
@@ -26,16 +28,16 @@ type HasTime = () => boolean;
 const FEWEST_TRIALS = 3;
 const MAX_TRIALS = 8;
 const MAX_SYNTHETIC_RECORDS = 60_000;
-/** Beside those held out, so that a small job is not judged on a few. */
+/** Extra test records, so that small jobs are not evaluated on only a few. */
 const SYNTHETIC_TEST_RECORDS = 2000;
 const FITTING_STEPS = 6;
-/** At which noise hardly matters any more. */
+/** An epsilon at which noise has almost no effect. */
 export const CEILING_EPSILON = 20;
 
 /**
- * On public records like the real ones. The band is Student's prediction interval for one more trial, widened because
- * the stand-in and the real records are themselves two samples.
- * @throws AlthingError as {@link runTrial}, like all of this file
+ * Forecasts on public records that resemble the real ones. The band is Student's prediction interval for one
+ * more trial, widened because the stand-in and the real records are different samples.
+ * @throws AlthingError as {@link runTrial}
  */
 export async function forecastOnPublic(job: SizedJob, records: Dataset, hasTime: HasTime): Promise<Forecast> {
 	const { mean, reach, trials } = await overTrials((seed) => scoreOf(job, records, seed), hasTime);
@@ -50,9 +52,10 @@ export async function forecastOnPublic(job: SizedJob, records: Dataset, hasTime:
 }
 
 /**
- * From an earlier job on the same records: its accuracy, moved by as much as the two jobs differ on synthetic records
- * that are as hard for the earlier one. The band has that accuracy's interval and the scatter of the trials. Synthetic
- * records tell the move only roughly, so it may also be off by half of itself: a rule of thumb (bench/privacy/forecast.ts).
+ * Forecasts from an earlier job on the same dataset. Its accuracy is shifted by the difference between the
+ * two jobs on synthetic records of matching difficulty. The band combines that accuracy's interval, the
+ * spread of the trials, and half of the shift, which is a rule of thumb for the synthetic records' error
+ * (bench/privacy/forecast.ts).
  */
 export async function forecastFromEarlier(
 	job: SizedJob,
@@ -83,7 +86,7 @@ export function forecastFromCeiling(job: SizedJob, ceiling: number, hasTime: Has
 	return forecastFromEarlier(job, atEpsilon(job, CEILING_EPSILON), accuracy, hasTime);
 }
 
-/** A job without privacy stays as it is. */
+/** Returns the job at another epsilon. A job without privacy is unchanged. */
 export function atEpsilon(job: SizedJob, epsilon: number): SizedJob {
 	const { spec } = job;
 	if (spec.privacy.mechanism === "none") return job;
@@ -91,8 +94,9 @@ export function atEpsilon(job: SizedJob, epsilon: number): SizedJob {
 }
 
 /**
- * Synthetic records on which a job reaches about this accuracy, found by bisection.
- * @throws AlthingError `analysis.no_synthetic_records` where it reaches it on none: what learns nothing loses nothing to noise
+ * Finds, by bisection, synthetic records on which a job reaches about this accuracy.
+ * @throws AlthingError `analysis.no_synthetic_records` if it never does, since a model that learns nothing
+ *   would show no loss from noise
  */
 async function asHard(job: SizedJob, accuracy: Estimated, trainingRecords: number): Promise<Dataset> {
 	const rows = Math.ceil(trainingRecords + heldOutBeside(trainingRecords)) + SYNTHETIC_TEST_RECORDS;
@@ -111,7 +115,7 @@ async function asHard(job: SizedJob, accuracy: Estimated, trainingRecords: numbe
 	);
 }
 
-/** @returns with how far one more result is from the mean, at 95 % */
+/** @returns the mean, and the half-width of a 95 % prediction interval */
 async function overTrials(trial: (seed: number) => Promise<number>, hasTime: HasTime) {
 	const results: number[] = [];
 	while (results.length < FEWEST_TRIALS || (results.length < MAX_TRIALS && hasTime()))

@@ -1,4 +1,7 @@
-/** How far the accuracy or error that a job's rounds release is from the model's own: by plans alone, which are public. */
+/**
+ * Confidence intervals for the noisy accuracy or error that a job releases. They depend only on the job's
+ * public plan.
+ */
 
 import type { Participation } from "../../jobs/participation.ts";
 import {
@@ -17,11 +20,11 @@ import { figureVariance } from "../../techniques/training/release/metricPacking.
 import { FIGURES, planTrees } from "../../techniques/trees/rounds/treePlan.ts";
 import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
 
-/** A job, and all that is public of who trains it. */
+/** A job with its public participation and size. */
 export interface SizedJob {
 	readonly spec: SimulatedJob;
 	readonly who: Participation;
-	/** Of all sites together. */
+	/** The total over all participants. */
 	readonly trainingRecords: number;
 }
 
@@ -29,7 +32,7 @@ export interface ReleasePrecision {
 	readonly heldOutRecords: number;
 	/** Standard deviation of the noise in the sum of scores, and in their number, over that number. */
 	readonly relativeNoise: number;
-	/** Of a regression: the error, in the label's unit, that scores 0. */
+	/** For a regression, the error that scores 0, in the label's unit. */
 	readonly largestError?: number | undefined;
 }
 
@@ -37,7 +40,9 @@ export function heldOutBeside(trainingRecords: number): number {
 	return (trainingRecords * HELD_OUT_FRACTION) / (1 - HELD_OUT_FRACTION);
 }
 
-/** Plans the job, which can take seconds. Where noise differs between rounds it goes by the most. */
+/**
+ * Computes the precision from the job's plan, which can take seconds. It uses the largest noise of any round.
+ */
 export function releasePrecision({ spec, who, trainingRecords }: SizedJob): ReleasePrecision {
 	const heldOutRecords = heldOutBeside(trainingRecords);
 	const counted =
@@ -50,7 +55,7 @@ export function releasePrecision({ spec, who, trainingRecords }: SizedJob): Rele
 	};
 }
 
-/** In records, or in sites where those are protected. */
+/** Returns one participant's noise, in records or, with client-level privacy, in participants. */
 function siteNoise(spec: SimulatedJob, who: Participation): number {
 	if (trainsTrees(spec)) {
 		const { evaluation, final } = planTrees(spec, who);
@@ -72,7 +77,8 @@ function finalNoise({ sigmaLocal, scale }: FinalEvaluationPlan): number {
 export function releasedResult(value: number, precision: ReleasePrecision): Estimated {
 	const { heldOutRecords, relativeNoise, largestError } = precision;
 	if (largestError !== undefined) {
-		// Absolute errors are taken to scatter by their mean, as Laplace's do; normal ones scatter less.
+		// Assumes that the standard deviation of absolute errors equals their mean, as for Laplace errors.
+		// Gaussian errors vary less.
 		const reach =
 			Z_95 * Math.hypot(Math.SQRT2 * relativeNoise * largestError, value / Math.sqrt(heldOutRecords));
 		return { value, interval: [Math.max(0, value - reach), value + reach] };

@@ -26,7 +26,7 @@ export function dashed(mark: string): string {
 	return element("g", { "stroke-dasharray": "5 4" }, [mark]);
 }
 
-/** With a little room at both ends, which differ even where all values are equal. */
+/** Returns a padded range, which is not empty even if all values are equal. */
 export function scoreRange(scores: readonly number[]): Interval {
 	const [least, largest] = [Math.min(...scores), Math.max(...scores)];
 	const room = Math.max(0.005, 0.08 * (largest - least));

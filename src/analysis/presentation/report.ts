@@ -8,7 +8,7 @@ export interface Conditions {
 	readonly source:
 		| { readonly kind: "shipped" | "public"; readonly name: string }
 		| { readonly kind: "synthetic"; readonly name: string; readonly ceiling: number };
-	/** Of all sites together: in a trial, and in the real job where that is known. */
+	/** Totals over all participants: in a trial, and in the real job if known. */
 	readonly trainingRecords: number;
 	readonly intendedRecords: number | undefined;
 	readonly score: Score;
@@ -31,7 +31,7 @@ export interface Table {
 	readonly isDetail?: boolean;
 }
 
-/** All texts are plain, and may hold anybody's names. */
+/** All strings are unescaped plain text, and may contain user-supplied names. */
 export interface Report {
 	readonly title: string;
 	readonly conditions: Conditions;

@@ -5,7 +5,7 @@ import type { Report, Table } from "./report.ts";
 import { meanText, NAMES, valueText } from "./wording.ts";
 
 export interface Listing {
-	/** What the labels are. */
+	/** The heading of the label column. */
 	readonly header: string;
 	readonly entries: readonly (readonly [label: string, estimate: Estimate])[];
 }
@@ -61,7 +61,7 @@ export function rowsOf({ header, entries }: Listing): Report["rows"] {
 	}));
 }
 
-/** A figure and the ends of its interval. */
+/** Returns the CSV columns of a value and its interval. */
 export function columnsFor(
 	name: string,
 	value: number,

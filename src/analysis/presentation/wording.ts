@@ -25,14 +25,14 @@ export const NAMES: Readonly<Record<Parameter | Measure, string>> = {
 	outputDistance: "output distance",
 };
 
-/** As 0.934 ± 0.012, with half the 95 % interval. */
+/** Formats a mean with half its 95 % interval, as in 0.934 ± 0.012. */
 export function meanText(figure: OverSeeds | undefined): string {
 	if (figure === undefined) return "-";
 	const { mean, interval } = figure;
 	return interval === undefined ? mean.toFixed(3) : `${mean.toFixed(3)} ± ${(interval[1] - mean).toFixed(3)}`;
 }
 
-/** Of a parameter: whole numbers as they are, others to three digits. */
+/** Formats a parameter: integers exactly, and other values to three digits. */
 export function valueText(value: number | undefined): string {
 	if (value === undefined) return "-";
 	return String(Number.isInteger(value) ? value : Number(value.toPrecision(3)));
@@ -61,7 +61,7 @@ export function spaceText(space: Space): string {
 	return parts.join("; ");
 }
 
-/** What a reader has to know before relying on the figures. */
+/** Returns the caveats that a reader needs before relying on the results. */
 export function caveatsOf({
 	source,
 	trainingRecords,

@@ -13,13 +13,13 @@ import type { LocalData } from "../../techniques/training/local/localData.ts";
 
 export type Canary = GradientCanary | ExampleCanary;
 
-/** Its gradient is the clipping norm on one coordinate, the most a record may weigh, and 0 elsewhere. */
+/** A canary whose gradient has the full clipping norm on one coordinate, and is 0 elsewhere. */
 interface GradientCanary {
 	readonly kind: "gradient";
 	readonly coordinate: number;
 }
 
-/** A record like others: its gradient is computed and clipped by the trainer itself. */
+/** An ordinary record, whose gradient the trainer computes and clips. */
 interface ExampleCanary {
 	readonly kind: "example";
 	readonly features: Float32Array;
@@ -36,9 +36,8 @@ export function gradientCanaries(parameterCount: number, count: number): Canary[
 }
 
 /**
- * Records like the site's own with a wrong class: nothing but memory of them explains a model
- * that gets them "right".
- * @param count at most the records there are
+ * Returns copies of real records with a wrong class. Only memorization explains a model that fits them.
+ * @param count capped at the number of records
  * @throws AlthingError `audit.unsupported` for records without classes
  */
 export function mislabelledCanaries(dataset: Dataset, count: number): Canary[] {
@@ -58,14 +57,14 @@ export function mislabelledCanaries(dataset: Dataset, count: number): Canary[] {
 	});
 }
 
-/** One fair coin a canary, from the system CSPRNG. */
+/** Draws one fair coin per canary from the system CSPRNG. */
 export function tossCoins(count: number): boolean[] {
 	return Array.from(randomBytes(count), (byte) => (byte & 1) === 1);
 }
 
 /**
- * A site's data with the canaries whose coin came up heads among its training records. They
- * are marked by negative labels, which only a {@link CanaryTrainer} understands.
+ * Adds the included canaries to the training set. They are marked by negative labels, which only a
+ * {@link CanaryTrainer} understands.
  */
 export function plantCanaries(
 	data: LocalData,
@@ -89,9 +88,8 @@ export function plantCanaries(
 }
 
 /**
- * A trainer that knows canaries. Each call's sum of the real records alone is kept in
- * `realSum`: the attacker of differential privacy knows every record but one, and the claim
- * about that one holds whatever the sampling coins of the others show.
+ * A trainer that handles canaries. It keeps each batch's sum over the real records in `realSum`, because the
+ * DP adversary knows all other records, and the claim holds for any outcome of their sampling coins.
  */
 export class CanaryTrainer implements Trainer {
 	readonly #inner: Trainer;
@@ -136,7 +134,7 @@ export class CanaryTrainer implements Trainer {
 		const alone = await this.#inner.clippedGradientSum(parameters, records, clipping);
 		this.realSum = inDoubles(alone.sum);
 		const examples = sampled.filter((canary) => canary.kind === "example");
-		// Real records and example canaries in one batch, as the path has it.
+		// Real records and example canaries share one batch, as in production.
 		const result =
 			examples.length === 0
 				? { ...alone, sum: alone.sum.slice() }

@@ -48,9 +48,8 @@ export function oneRunPValue(guesses: Guesses, epsilon: number, delta: number): 
 }
 
 /**
- * The largest epsilon (to 1e-9, rounded down) at which the run is not (epsilon, delta)-DP, with
- * confidence 1 - significance; 0 when nothing can be said. The guesses' number must not have
- * been chosen by their outcome.
+ * Returns the largest epsilon (rounded down to 1e-9) at which the run refutes (epsilon, delta)-DP with
+ * confidence 1 - significance, or 0 if there is none. The number of guesses must not depend on their outcome.
  * @throws AlthingError `audit.bad_argument`
  */
 export function oneRunEpsilonLower(guesses: Guesses, delta: number, significance: number): number {

@@ -14,7 +14,7 @@ import { type LeastFalsePositiveRate, refutesTradeoff } from "./oneRunTradeoff.t
 export interface CanaryScores {
 	/** Whether each canary was in, by a fair coin of its own. */
 	readonly included: readonly boolean[];
-	/** Higher: the attacker rather believes it was in. */
+	/** Attack scores. A higher score means that the canary was more likely included. */
 	readonly scores: Float64Array;
 	/** Thresholds fixed before the run, if any are known: with log-likelihood ratios as scores, 0 is the middle. */
 	readonly thresholds?: readonly number[];
@@ -34,7 +34,7 @@ interface OneRunBound extends Guesses {
 }
 
 interface IndependentBound {
-	/** From one pair of rates, nothing assumed of the curve. */
+	/** The bound from one pair of rates, with no assumption about the curve. */
 	readonly epsilonLower: number;
 	/** If the mechanism is a Gaussian one: its epsilon is at least this. */
 	readonly gaussianEpsilonLower: number;
@@ -52,13 +52,13 @@ interface RateBounds {
 
 export interface ScoreAudit {
 	readonly canaries: number;
-	/** All that is said is wrong with at most this probability, if the claim is true. */
+	/** If the claim is true, the probability that any reported bound is wrong is at most this. */
 	readonly significance: number;
 	readonly oneRun: OneRunBound;
 	readonly independent: IndependentBound;
 }
 
-/** Shares of the canaries that are guessed, the surest first; all are tried, and paid for. */
+/** The fractions of canaries to guess, most confident first. All are tested, with a Bonferroni correction. */
 const GUESSED_SHARES = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5] as const;
 
 /**
@@ -109,9 +109,9 @@ function oneRunBound(
 }
 
 /**
- * Rates at the thresholds fixed beforehand, measured on all canaries, and at one that half of the
- * canaries choose and the other half measure: the first are best where the scores are what the
- * attacker took them for, the second finds what is wrong in another way.
+ * Measures rates at the predefined thresholds on all canaries, and at one threshold that is chosen on half of
+ * them and tested on the other half. The former are best if the scores behave as expected. The latter catches
+ * other faults.
  */
 function independentBound(canaries: CanaryScores, claim: ScoreClaim, significance: number): IndependentBound {
 	const { included, scores, thresholds = [] } = canaries;
@@ -152,7 +152,7 @@ function independentBound(canaries: CanaryScores, claim: ScoreClaim, significanc
 	return best;
 }
 
-/** Epsilon that the rates prove at delta, both ways round. */
+/** Returns the epsilon that the rates prove at delta, in either direction. */
 function epsilonOfRates(tpr: RateBounds, fpr: RateBounds, delta: number): number {
 	const ratio = (above: number, below: number) => (above > delta ? Math.log((above - delta) / below) : 0);
 	return Math.max(0, ratio(tpr.lower, fpr.upper), ratio(1 - fpr.upper, 1 - tpr.lower));
@@ -166,7 +166,10 @@ function rateBounds(count: number, trials: number, significance: number): RateBo
 	};
 }
 
-/** The threshold with the largest difference of rates: a heuristic, nothing rests on it. */
+/**
+ * Returns the threshold with the largest difference of rates. It is a heuristic that does not affect
+ * soundness.
+ */
 function bestThreshold(
 	choosing: readonly number[],
 	included: readonly boolean[],

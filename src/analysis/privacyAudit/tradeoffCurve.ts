@@ -7,7 +7,7 @@ import { deltaBounds, epsilonBounds } from "../../privacy/accounting/accountant.
 import type { PrivacyEvent } from "../../privacy/accounting/events.ts";
 import type { LeastFalsePositiveRate } from "./oneRunTradeoff.ts";
 
-/** The curve is made of so many claims (epsilon, delta): more of them make it tighter, none makes it wrong. */
+/** The number of (epsilon, delta) pairs in the curve. More pairs tighten it, and any number is sound. */
 const CLAIMS = 33;
 /** Claims reach up to the epsilon at this delta: beyond it lie rates no audit can measure. */
 const MIN_DELTA = 1e-7;
@@ -24,7 +24,7 @@ export interface PrivacyClaim {
  * @throws AlthingError `audit.bad_argument`
  */
 export function curveOfClaims(claims: readonly PrivacyClaim[]): LeastFalsePositiveRate {
-	// Not a number would compare as "no violation".
+	// NaN would compare as "no violation".
 	if (!claims.every(({ epsilon, delta }) => epsilon >= 0 && delta >= 0 && delta <= 1)) {
 		throw new AlthingError(
 			"audit.bad_argument",

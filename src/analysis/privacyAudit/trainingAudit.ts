@@ -24,17 +24,17 @@ import { type Canary, CanaryTrainer, plantCanaries, tossCoins } from "./canaries
 import { auditScores, type CanaryScores, type ScoreAudit } from "./scoreAudit.ts";
 import { claimsOf, curveOfClaims } from "./tradeoffCurve.ts";
 
-/** Adds the sites' vectors modulo 2^bits; the audit of a protocol passes one that runs it. */
+/** Adds the participants' vectors modulo 2^bits. A protocol audit supplies the real protocol. */
 export type SumVectors = (vectors: readonly Uint32Array[], modulusBits: number) => Promise<Uint32Array>;
 
 export interface TrainingRun {
 	readonly spec: ResolvedJobSpec;
 	readonly who: Participation;
-	/** What is executed. */
+	/** The plan that is executed. */
 	readonly plan: TrainingPlan;
 	/** Rounds to run, at most the job's. */
 	readonly rounds: number;
-	/** Records of the audited site; the others have none and add their noise, as in the worst case. */
+	/** The audited participant's records. The others have none and add only noise, which is the worst case. */
 	readonly data: LocalData;
 	readonly trainer: Trainer;
 	readonly canaries: readonly Canary[];
@@ -43,12 +43,12 @@ export interface TrainingRun {
 	 * final model alone, judging example canaries by their loss. Default `sums`.
 	 */
 	readonly attacker?: "sums" | "model";
-	/** Default: in the clear, which gives the same numbers. */
+	/** Defaults to a plaintext sum, which gives the same result. */
 	readonly sum?: SumVectors;
 }
 
 export interface AuditClaim {
-	/** What the rounds are charged as, all of them. */
+	/** The privacy event charged for all rounds together. */
 	readonly event: PrivacyEvent;
 	/** At which delta epsilon is stated. */
 	readonly delta: number;
@@ -59,7 +59,7 @@ export interface TrainingAudit extends ScoreAudit {
 	/** The accountant's epsilon for the rounds run, at `delta`. */
 	readonly claimedEpsilon: number;
 	readonly delta: number;
-	/** The largest lower bound that counts: of both audits, or where canaries touch each other of `oneRun` alone. */
+	/** The largest applicable lower bound. If canaries interact, only `oneRun` applies. */
 	readonly epsilonLower: number;
 	/** The claim does not hold, with confidence 1 - significance. */
 	readonly violated: boolean;
@@ -68,7 +68,10 @@ export interface TrainingAudit extends ScoreAudit {
 /** Thresholds on log-likelihood ratios: 0 separates best, the others see noise missing in the tails. */
 const THRESHOLDS = [-2, 0, 2, 4] as const;
 
-/** What `rounds` of the plan are charged as. @throws AlthingError `audit.nothing_claimed` without privacy, `audit.unsupported` with adaptive noise */
+/**
+ * Returns the privacy event charged for `rounds` rounds of the plan.
+ * @throws AlthingError `audit.nothing_claimed` without privacy, `audit.unsupported` with adaptive noise
+ */
 export function claimOf(spec: ResolvedJobSpec, plan: TrainingPlan, rounds: number): AuditClaim {
 	if (spec.privacy.mechanism === "none") {
 		throw new AlthingError(
@@ -116,7 +119,7 @@ function verdict(
 ): TrainingAudit {
 	const claimedEpsilon = epsilonBounds(claim.event, claim.delta).upper;
 	const { oneRun, independent } = audit;
-	// In the final model canaries touch each other: only the bound that allows for it counts.
+	// Canaries interact in the final model, so only the one-run bound applies.
 	const counting = attacker === "sums" ? [oneRun, independent] : [oneRun];
 	const epsilonLower = Math.max(...counting.map((bound) => bound.epsilonLower));
 	return {
@@ -137,7 +140,8 @@ async function playCanaries(run: TrainingRun): Promise<CanaryScores> {
 	const trainer = new CanaryTrainer(run.trainer, canaries);
 	const planted = plantCanaries(run.data, canaries, included);
 	const { participants, minimumSurvivors } = run.who;
-	// The fewest shares that nobody who looks at a sum knows: the least noise that is claimed to be enough.
+	// The minimum number of noise shares unknown to an observer of the sum, which is the least noise claimed to
+	// suffice.
 	const unknown = Math.min(participants, minimumSurvivors - knownShares(run.who));
 	const sites = Array.from(
 		{ length: unknown },
@@ -198,7 +202,7 @@ interface SeenRound {
 	readonly clippingNorm: number;
 }
 
-/** What the sum shows of a canary, and what the canary would show by itself, in clipping norms. */
+/** A canary's observed signal in the sum, and its amplitude without noise, in units of the clipping norm. */
 interface Sighting {
 	readonly signal: number;
 	readonly amplitude: number;

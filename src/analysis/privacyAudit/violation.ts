@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { TrainingAudit } from "./trainingAudit.ts";
 
-/** What of an audit's result the verdict is made of. */
+/** The fields of an audit result that determine the verdict. */
 type Verdict = Pick<
 	TrainingAudit,
 	"violated" | "claimedEpsilon" | "delta" | "epsilonLower" | "significance"
@@ -10,7 +10,7 @@ type Verdict = Pick<
 	readonly independent: Pick<TrainingAudit["independent"], "gaussianEpsilonLower">;
 };
 
-/** @throws AlthingError `audit.violation` with the figures, if the claim does not hold */
+/** @throws AlthingError `audit.violation` with the measurements, if the claim is refuted */
 export function requireNoViolation(audit: Verdict): void {
 	if (!audit.violated) return;
 	const { claimedEpsilon, delta, epsilonLower, significance, independent } = audit;

@@ -27,10 +27,10 @@ interface Member {
 }
 
 /**
- * Every round of a job, with every site honest and in every sum.
- * @param beacon of the job's start: decides the first parameters, but neither samples nor noise
- * @returns with the metrics of the last training round
- * @throws AlthingError `job.batch_too_small`, `learning.not_finite` where the model diverges
+ * Simulates all rounds of a job, with every participant honest and present.
+ * @param beacon determines the initial parameters, but neither sampling nor noise
+ * @returns the final state, and the metrics of the last training round
+ * @throws AlthingError `job.batch_too_small`, or `learning.not_finite` if the model diverges
  */
 export async function trainNetwork(
 	job: { readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan; readonly trainer: Trainer },
@@ -62,7 +62,10 @@ export async function trainNetwork(
 	return { state, members, metrics };
 }
 
-/** What secure aggregation tells of a round. The norms are exact, where screening estimates them. */
+/**
+ * Returns what secure aggregation reveals in a round. The norms are exact here, whereas input validation
+ * estimates them.
+ */
 function opened(
 	{ length, layout, encoding: { modulusBits } }: TrainingPlan,
 	{ normBound }: GlobalState,

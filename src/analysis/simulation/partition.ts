@@ -3,10 +3,10 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { seededRandomForTests } from "../../data/testnetPartition.ts";
 import { HELD_OUT_FRACTION } from "../../techniques/training/local/localData.ts";
 
-/** Rows of a data set. */
+/** Row indices of each participant's records. */
 export interface Deal {
 	readonly sites: readonly { readonly train: Int32Array; readonly heldOut: Int32Array }[];
-	/** Those that the model is judged on: nobody trains on them. */
+	/** The evaluation records, on which no participant trains. */
 	readonly test: Int32Array;
 }
 
@@ -14,7 +14,7 @@ export interface Deal {
 const MAX_TEST_RECORDS = 10_000;
 const MIN_RECORDS_PER_SITE = 4;
 
-/** How many of a set's records can be trained on, when as many are held out as at a node. */
+/** Returns the number of training records left after a node's usual test fraction. */
 export function mostTrainingRecords(rows: number): number {
 	return Math.floor(rows * (1 - HELD_OUT_FRACTION));
 }
@@ -42,8 +42,8 @@ export function requireDealable(rows: number, trainingRecords: number, sites: nu
 }
 
 /**
- * At random, and in equal parts.
- * @param trainingRecords of all sites together
+ * Partitions rows at random into equal parts.
+ * @param trainingRecords the total over all participants
  * @throws AlthingError `analysis.too_few_records`
  */
 export function deal(rows: number, trainingRecords: number, sites: number, seed: number): Deal {

@@ -10,22 +10,23 @@ import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { seededRandomForTests } from "../../data/testnetPartition.ts";
 
-/** Hidden causes, which make columns correlated, and the share of a column's variance that they explain. */
+/** The number of latent factors, and the share of a column's variance that they explain. */
 const MIN_CAUSES = 4;
 const MAX_CAUSES = 32;
 const COMMON_VARIANCE = 0.7;
-/** From the middle of a column's bounds to either one. */
+/** Standard deviations from the middle of a column's bounds to either end. */
 const DEVIATIONS = 2;
 const MISSING_RATE = 0.1;
-/** Of inputs and class scores: 256 MiB. */
+/** The limit on inputs and class scores together, 256 MiB. */
 const MAX_VALUES = 2 ** 26;
 /** Enough to find the labels' noise to a point of accuracy. */
 const CALIBRATION_ROWS = 4000;
 
 /**
- * Columns follow a Gaussian factor model. Labels follow a random linear rule of the columns, plus Gaussian noise.
- * @param ceiling what that rule reaches, and no model beats: accuracy, or for a number the share of variance explained
- * @returns in codes, as `prepare` takes them; the same for the same arguments
+ * Generates records whose columns follow a Gaussian factor model, and whose labels follow a random linear
+ * rule plus Gaussian noise.
+ * @param ceiling the best achievable score: accuracy, or the explained variance of a regression
+ * @returns unscaled codes for `prepare`, deterministic in the arguments
  * @throws AlthingError `analysis.no_synthetic_records`
  */
 export function syntheticRecords(

@@ -5,9 +5,12 @@ import { candidatesOf, levelsOf } from "./space.ts";
 import { type Effort, type Estimate, freshEstimates, type Sweep } from "./sweep.ts";
 
 export interface Curve extends Pick<Race, "tried" | "refused"> {
-	/** By ascending epsilon. `searchScore` is what made each win; the rest is from fresh seeds. */
+	/**
+	 * The winners by ascending epsilon. `searchScore` comes from the search, and everything else from fresh
+	 * seeds.
+	 */
 	readonly best: readonly (Estimate & { readonly searchScore: number })[];
-	/** Tuned with the same effort: gradients that are not clipped want another learning rate. */
+	/** The baseline, tuned with the same effort, because unclipped gradients need a different learning rate. */
 	readonly withoutPrivacy: Estimate;
 }
 

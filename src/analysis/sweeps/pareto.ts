@@ -7,7 +7,7 @@ import { type Effort, type Estimate, freshEstimates, meanOf, type Sweep } from "
 export type Point = readonly [epsilon: number, score: number];
 
 export interface Pareto extends Curve {
-	/** Epsilons of those among the best that no smaller epsilon matches. */
+	/** The epsilons of the winners that no smaller epsilon matches. */
 	readonly frontier: readonly number[];
 	/** `support`: the share of bootstrap resamples of the seeds that have the knee there too. */
 	readonly knee: { readonly epsilon: number; readonly support: number } | undefined;
@@ -15,7 +15,7 @@ export interface Pareto extends Curve {
 	readonly asWritten: readonly Estimate[];
 }
 
-/** A curve that stays closer to its chord, as a share of its rise, is straight. */
+/** A curve that stays closer than this to its chord, relative to its rise, has no knee. */
 const MIN_BEND = 0.05;
 
 /** @throws AlthingError as {@link curveOf} */

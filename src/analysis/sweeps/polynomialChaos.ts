@@ -16,7 +16,7 @@ const KEPT_DEGREE = 2;
 const MAX_DEGREE = 8;
 const MAX_TERMS = 48;
 const POINTS_PER_TERM = 5;
-/** Of the values' sum of squares: what is left below it changes no share. */
+/** A residual below this fraction of the sum of squares is ignored. */
 const NEGLIGIBLE = 1e-9;
 /** Keeps the equations solvable where a resample has lost all points of some value. */
 const RIDGE = 1e-9;
@@ -27,8 +27,8 @@ export function leastPoints(levels: readonly number[]): number {
 }
 
 /**
- * The constant first. Terms are added by orthogonal matching pursuit, as long as one explains more than the best of so
- * many would by chance (the extended Bayesian information criterion).
+ * Selects terms, starting with the constant. Orthogonal matching pursuit adds terms while the extended
+ * Bayesian information criterion improves.
  * @param points in the unit cube; a factor of n levels is constant on each n-th of its axis
  */
 export function selectTerms(

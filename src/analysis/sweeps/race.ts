@@ -12,20 +12,22 @@ interface Tried {
 	readonly setting: Setting;
 	readonly epsilon: number | undefined;
 	readonly seeds: number;
-	/** Their mean. A winner's is too good: it won by luck as well. */
+	/** The mean over the seeds. A winner's score is biased upward. */
 	readonly score: number;
 }
 
 export interface Race {
-	/** Of each field that has a setting which nodes would run. */
+	/** The winner of each field that has a valid setting. */
 	readonly winners: readonly Tried[];
 	readonly tried: readonly Tried[];
 	readonly refused: readonly { readonly setting: Setting; readonly refusal: string }[];
 }
 
 /**
- * @param fields each has a winner of its own; they run side by side, which keeps all cores busy. A tie goes to the first.
- * @throws AlthingError `analysis.bad_sweep` where nodes would refuse every setting
+ * Runs successive halving.
+ * @param fields groups of settings, each with its own winner; they run concurrently, and the first setting
+ *   wins a tie
+ * @throws AlthingError `analysis.bad_sweep` if nodes would refuse every setting
  */
 export async function race(
 	sweep: Sweep,

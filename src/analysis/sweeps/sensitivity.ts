@@ -20,12 +20,12 @@ interface Influence {
 
 export interface Sensitivity {
 	readonly trials: number;
-	/** Of the score, over all trials. */
+	/** The mean and standard deviation of the score over all trials. */
 	readonly mean: number;
 	readonly standardDeviation: number;
 	/** The largest total first. */
 	readonly parameters: readonly Influence[];
-	/** The chance of the split, the samples and the noise, and whatever the fit misses. */
+	/** The share due to the random split, sampling, noise and fitting error. */
 	readonly unexplained: Share;
 }
 

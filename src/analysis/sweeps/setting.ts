@@ -8,7 +8,7 @@ import { accountedDelta } from "../../privacy/slack.ts";
 import { privateLocalSteps } from "../../techniques/training/plan/noise/localNoisePlan.ts";
 import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
 
-/** Those that can be chosen freely at a given epsilon. */
+/** The parameters that can be chosen freely at a given epsilon. */
 export const HYPERPARAMETERS = ["clippingNorm", "samplingRate", "rounds", "learningRate"] as const;
 export const PARAMETERS = ["epsilon", "noiseMultiplier", ...HYPERPARAMETERS] as const;
 export type Parameter = (typeof PARAMETERS)[number];
@@ -59,7 +59,7 @@ export function jobAt(job: SimulatedJob, setting: Setting): SimulatedJob {
 	return checkAnyJob({ ...job, training, privacy }) as SimulatedJob;
 }
 
-/** Nor anything else that costs accuracy: all records in every round, and the plain mean of whole updates. */
+/** Also removes everything else that costs accuracy: sampling, compression and robust aggregation. */
 function withoutPrivacy(job: SimulatedJob): object {
 	const { name, data, model, aggregation } = job;
 	const plain = {

@@ -5,7 +5,7 @@
 import { bootstrap, percentileInterval } from "./bootstrap.ts";
 import { leastSquares, selectTerms, type Term } from "./polynomialChaos.ts";
 
-/** Of the variance of all values, within [0, 1]. */
+/** A share of the total variance, in [0, 1]. */
 export interface Share {
 	readonly estimate: number;
 	/** 95 %, by bootstrap over the points, with the terms as they were selected. */

@@ -15,9 +15,9 @@ import {
 export type Domain = readonly number[] | { readonly from: number; readonly to: number };
 export type Space = { readonly [P in Parameter]?: Domain };
 
-/** Of a grid, or drawn, at one level of privacy. */
+/** The maximum size of a grid at one privacy level. */
 const MAX_CANDIDATES = 1000;
-/** A range of privacy levels stands for so many. */
+/** The number of privacy levels sampled from a range. */
 const LEVELS_OF_RANGE = 6;
 
 /**
@@ -39,7 +39,7 @@ export function spaceOf(job: SimulatedJob, given: Space): Space {
 	return { ...Object.fromEntries(domains), ...given };
 }
 
-/** How far from the job's value a sweep goes by itself, within what job files allow. */
+/** The default search range around the job's value, and the limits that job files allow. */
 type Reach = { readonly [P in Parameter]?: readonly [factor: number, least: number, most: number] };
 const NETWORK_REACH: Reach = {
 	clippingNorm: [4, 0, 1e6],
@@ -72,7 +72,7 @@ export function valueAt(parameter: Parameter, domain: Domain, place: number): nu
 	if (!("from" in domain)) return domain[Math.min(domain.length - 1, Math.floor(place * domain.length))]!;
 	const { from, to } = domain;
 	const value = from * (to / from) ** place;
-	// Three digits are more than trials tell apart, and read well in a job file.
+	// Trials cannot resolve more than three digits, and three read well in a job file.
 	return parameter === "rounds"
 		? Math.round(value)
 		: Math.min(to, Math.max(from, Number(value.toPrecision(3))));

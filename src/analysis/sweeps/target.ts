@@ -18,9 +18,9 @@ import {
 } from "./sweep.ts";
 
 export interface Target {
-	/** With a score, the most that may be spent. */
+	/** The target epsilon or, if `score` is set, the maximum. */
 	readonly epsilon: number;
-	/** That the mean over seeds is to reach. */
+	/** The mean score to reach. */
 	readonly score?: number | undefined;
 }
 
@@ -33,11 +33,11 @@ export interface Tuned {
 	readonly isConfirmed: boolean;
 }
 
-/** The least that a job file may have. */
+/** The smallest epsilon that a job file allows. */
 const MIN_EPSILON = 0.01;
 /** The search ends when an epsilon that is enough is within this factor of one that is not. */
 const EPSILON_TOLERANCE = 1.15;
-/** No epsilon is tried that is further below one that is enough: its best setting would be far away too. */
+/** The largest step below a sufficient epsilon. The best setting changes too much over a larger one. */
 const MAX_STEP = 3;
 
 /** @throws AlthingError `analysis.unreachable_target`, `analysis.bad_sweep`, and what trials throw */
@@ -82,8 +82,8 @@ function refined(sweep: Sweep, epsilon: number, centre: Setting, { candidates }:
 }
 
 /**
- * Bisects log epsilon, and tunes anew at each step. A setting is enough if the lower end of its interval is, on seeds
- * that did not choose it: by the mean alone, every other result would miss the target.
+ * Bisects log epsilon, tuning again at each step. A setting suffices if the lower end of its interval reaches
+ * the target on seeds that did not select it. Using the mean would miss the target half of the time.
  */
 async function cheapest(sweep: Sweep, start: Setting, wanted: number, effort: Effort): Promise<Setting> {
 	const checked = async (setting: Setting) => {

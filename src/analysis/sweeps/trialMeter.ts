@@ -1,4 +1,4 @@
-/** Carries out the trials that sweeps ask for, and measures their models. */
+/** Runs the trials of a sweep and evaluates their models. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Dataset, gather } from "../../data/dataset.ts";
 import type { Participation } from "../../jobs/participation.ts";
@@ -13,12 +13,12 @@ import { runTrial } from "../trial.ts";
 import { jobAt } from "./setting.ts";
 import type { TrialRequest, TrialResult } from "./sweep.ts";
 
-/** With the records, all that a trial's result depends on. */
+/** Everything that a trial's result depends on, apart from the records. */
 export interface TrialTask extends TrialRequest {
 	readonly job: SimulatedJob;
 	readonly who: Participation;
 	readonly trainingRecords: number;
-	/** Place of the column whose values are the groups of `groupGap`. */
+	/** The index of the column that defines the groups of `groupGap`. */
 	readonly groupColumn?: number | undefined;
 }
 
@@ -29,7 +29,7 @@ interface Judged extends Predictions {
 
 /** Every level of privacy is compared with the same reference, one for each seed. */
 const KEPT_REFERENCES = 32;
-/** The figure of a smaller group is mostly chance. */
+/** The metric of a smaller group is too noisy. */
 const MIN_GROUP_RECORDS = 20;
 
 export class TrialMeter {
@@ -67,7 +67,7 @@ export class TrialMeter {
 		return judged;
 	}
 
-	/** A model that diverges counts as one that guesses: leaving it out would flatter its setting. */
+	/** A diverged model is scored as random guessing, because omitting it would favor its setting. */
 	async #train(spec: SimulatedJob, { who, trainingRecords, seed }: TrialTask): Promise<Judged> {
 		const { label } = spec.data.description;
 		const classes = label.kind === "class" ? label.classes.length : 0;
@@ -103,7 +103,7 @@ export class TrialMeter {
 	}
 }
 
-/** As a node does before it accepts a job. */
+/** Plans the job as a node does during admission. */
 function plan({
 	job,
 	setting,

@@ -16,14 +16,14 @@ export class GeometricSkips {
 	readonly #words: RandomWords;
 	/** 2^53 (1 - p). */
 	readonly #failure: bigint;
-	/** Failures that the table reaches to. */
+	/** The number of failures that the table covers. */
 	readonly #span: number;
 	/** floor((1 - p)^j 2^53) for j = 1 .. span, descending. */
 	readonly #thresholds: Float64Array;
 
 	/**
 	 * @param probability q in (0, 1]
-	 * @param words of the system CSPRNG unless a test passes a named seeded source
+	 * @param words the source of randomness; defaults to the system CSPRNG
 	 * @throws AlthingError `data.bad_sampling`
 	 */
 	constructor(probability: number, words: RandomWords = new RandomWords()) {
@@ -45,8 +45,9 @@ export class GeometricSkips {
 	}
 
 	/**
-	 * Failures before the next success; any number from `limit` on where the first `limit` coins all fail.
-	 * @param limit coins that are left: the walk ends there
+	 * Returns the number of failures before the next success, or a number of at least `limit` if all remaining
+	 * coins fail.
+	 * @param limit the number of coins left
 	 */
 	next(limit: number): number {
 		if (this.#failure === UNIT) return limit;
@@ -73,7 +74,9 @@ export class GeometricSkips {
 		return low < this.#span && this.#thresholds[low] === uniform ? this.#settle(uniform, low) : low;
 	}
 
-	/** The same where the first bits tie with a threshold: about once in 2^53 / span draws. */
+	/**
+	 * Resolves a tie between the first 53 bits and a threshold, which happens about once in 2^53 / span draws.
+	 */
 	#settle(leading: number, certain: number): number {
 		const span = this.#span;
 		const bits = BigInt(53 * (span - 1));

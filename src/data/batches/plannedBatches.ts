@@ -3,7 +3,7 @@
  * batches contain it. Batch membership and sizes are secret.
  */
 
-/** Records as trainers take them: features row-major. */
+/** Encoded records, with features in row-major order. */
 export interface Rows {
 	readonly features: Float32Array;
 	readonly labels: Float32Array;
@@ -56,7 +56,7 @@ export class PlannedBatches {
 		return this.#members.every((members, i) => members === undefined || this.first + i < step);
 	}
 
-	/** A step's batch, once: it is for that step and no other. */
+	/** Removes and returns a step's batch, so that it cannot be reused. */
 	take(step: number): Rows | undefined {
 		const members = this.#members[step - this.first];
 		if (members === undefined) return undefined;
@@ -73,7 +73,7 @@ export class PlannedBatches {
 		return { features, labels, rows: members.length };
 	}
 
-	/** Forgets everything: batches that were not taken are never used. */
+	/** Zeroes all records and drops the remaining batches. */
 	discard(): void {
 		for (const block of this.#blocks) block.fill(0);
 		this.#blocks.length = 0;

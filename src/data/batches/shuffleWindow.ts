@@ -8,7 +8,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import type { Rows } from "./plannedBatches.ts";
 
-/** In an order by chance (Fisher and Yates). */
+/** Returns a uniformly shuffled copy (Fisher-Yates). */
 export function shuffled<T>(list: readonly T[], words: RandomWords): T[] {
 	const order = [...list];
 	for (let i = order.length - 1; i > 0; i--) {
@@ -22,20 +22,20 @@ export class ShuffleWindow {
 	readonly #width: number;
 	readonly #take: (batch: Rows) => unknown;
 	readonly #words: RandomWords;
-	/** Of the window; the first `#held` places are taken. */
+	/** The window. The first `#held` slots are occupied. */
 	readonly #features: Float32Array;
 	readonly #labels: Float32Array;
 	#held = 0;
-	/** Of the batch that is filled. */
+	/** The batch being filled. */
 	readonly #batchFeatures: Float32Array;
 	readonly #batchLabels: Float32Array;
 	#batched = 0;
 
 	/**
-	 * @param windowRows records that wait, at least 1
-	 * @param batchRows records of a batch, at least 1; the last of an epoch may have fewer
-	 * @param take is given a batch, which is valid until what it answers is awaited
-	 * @param words of the system CSPRNG unless a test passes a named seeded source
+	 * @param windowRows the size of the window, at least 1
+	 * @param batchRows the batch size, at least 1; the last batch of an epoch may be smaller
+	 * @param take receives each batch, which is valid until its result has been awaited
+	 * @param words the source of randomness; defaults to the system CSPRNG
 	 * @throws AlthingError `data.bad_sampling`
 	 */
 	constructor(
@@ -75,7 +75,7 @@ export class ShuffleWindow {
 		}
 	}
 
-	/** The source has ended: hands on what is left. The next record begins another epoch. */
+	/** Drains the window at the end of an epoch. */
 	async end(): Promise<void> {
 		const width = this.#width;
 		for (; this.#held > 0; this.#held--) {
@@ -89,14 +89,17 @@ export class ShuffleWindow {
 		await this.#flush();
 	}
 
-	/** Forgets all records; none may be added any more. */
+	/** Zeroes all records. The window must not be used afterward. */
 	wipe(): void {
 		for (const array of [this.#features, this.#labels, this.#batchFeatures, this.#batchLabels]) array.fill(0);
 		this.#held = 0;
 		this.#batched = 0;
 	}
 
-	/** Puts what stands at a place of the window into the batch. @returns whether the batch is full */
+	/**
+	 * Moves the record in a slot to the batch.
+	 * @returns whether the batch is full
+	 */
 	#hand(place: number): boolean {
 		const width = this.#width;
 		const record = this.#features.subarray(place * width, (place + 1) * width);

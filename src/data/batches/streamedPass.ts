@@ -15,11 +15,11 @@ import { GeometricSkips } from "./geometricSkips.ts";
 import { PlannedBatches, type Rows } from "./plannedBatches.ts";
 import { shuffled } from "./shuffleWindow.ts";
 
-/** Which records a step of a job takes. */
+/** How a step selects its records. */
 export type StepSampling =
 	/** Each independently with probability `rate`. */
 	| { readonly kind: "poisson"; readonly rate: number }
-	/** Those whose place in a cycle of `separation` steps it is. */
+	/** Those assigned to this step of a cycle of `separation` steps. */
 	| { readonly kind: "cycle"; readonly separation: number };
 
 interface PlannedSteps {
@@ -30,7 +30,7 @@ interface PlannedSteps {
 
 export type Part = "train" | "heldOut";
 
-/** Records of a part, as they come, in blocks of at most `rows`. */
+/** A consumer of all training or all test records, in blocks of at most `rows`. */
 export interface EveryRecord {
 	readonly part: Part;
 	readonly rows: number;
@@ -40,45 +40,46 @@ export interface EveryRecord {
 export interface PassRequest {
 	readonly source: RecordSource;
 	readonly description: DatasetSchema;
-	/** The site's secret 32-byte key for the data set. */
+	/** The dataset's secret 32-byte split key. */
 	readonly splitKey: Uint8Array;
 	readonly heldOutFraction: number;
-	/** What records are dealt by; default `scaled`. */
+	/** The kind of split. Defaults to `scaled`. */
 	readonly split?: SplitKind | undefined;
 	/** Round codes to float32 before scaling them. Trees need it: they predict by float32 thresholds on the codes. */
 	readonly float32Codes?: boolean | undefined;
-	/** Records that the source has, where that is known: another number is an error. */
+	/** The expected number of records. Any other count is an error. */
 	readonly knownRows?: number;
 	/** Collect the batches of the steps first .. first + steps - 1; `knownRows` is needed for it. */
 	readonly plan?: PlannedSteps;
 	/** Parts of which every record is wanted. */
 	readonly every?: readonly EveryRecord[];
-	/** Read the source's parts in an order that these decide, where it has parts; not with `plan`. */
+	/** Randomness for shuffling the source's parts, if it has any. Not allowed with `plan`. */
 	readonly partsBy?: RandomWords;
-	/** Look at every record, to count the parts. */
+	/** Read every record, to count the training and test sets. */
 	readonly count?: boolean;
 	/** Receives the {@link Splitter.lot} of each training record that is looked at. */
 	readonly onLot?: (lot: number) => void;
 	/** Ends the pass early. */
 	readonly signal?: AbortSignal;
-	/** Hears how many records are read. */
+	/** Receives the number of records read so far. */
 	readonly onProgress?: (rows: number) => void;
-	/** Of the system CSPRNG, unless a test passes a named seeded source. */
+	/** The source of randomness. Defaults to the system CSPRNG. */
 	readonly words?: RandomWords;
 }
 
 export interface PassResult {
 	/** Records of both parts. */
 	readonly rows: number;
-	/** Of the records looked at, which are all only with `every` or `count`. */
+	/** Counts among the records read, which are all records only with `every` or `count`. */
 	readonly trainingRows: number;
 	readonly heldOutRows: number;
 	readonly batches: PlannedBatches | undefined;
 }
 
 /**
- * @throws AlthingError `data.*` of a record that cannot be used, `data.changed` when there are more or
- *   fewer records than known, `data.pass_ended` when the signal is given
+ * Runs one pass.
+ * @throws AlthingError `data.*` for an unusable record, `data.changed` if the record count differs from
+ *   `knownRows`, `data.pass_ended` if aborted
  */
 export async function passOver(request: PassRequest): Promise<PassResult> {
 	const {
@@ -129,7 +130,7 @@ export async function passOver(request: PassRequest): Promise<PassResult> {
 	return { rows: base, trainingRows: seen - heldOutRows, heldOutRows, batches };
 }
 
-/** The chunks of a pass that ends when it is told to, whatever it waits for. */
+/** Yields a source's chunks, and interrupts the source when the signal aborts. */
 export async function* chunksUntil<Chunk>(
 	source: Pick<RecordSource, "name" | "interrupt"> & { chunks(): AsyncIterable<Chunk> },
 	signal: AbortSignal | undefined,
@@ -142,7 +143,7 @@ export async function* chunksUntil<Chunk>(
 			yield chunk;
 		}
 	} catch (error) {
-		// What the source says of being interrupted is beside the point.
+		// The source's error about the interruption is replaced below.
 		if (!signal?.aborted) throw error;
 	} finally {
 		signal?.removeEventListener("abort", interrupt);
@@ -151,7 +152,7 @@ export async function* chunksUntil<Chunk>(
 		throw new AlthingError("data.pass_ended", `The pass over ${source.name} was canceled.`);
 }
 
-/** Which steps want a record. */
+/** Decides which steps select a record. */
 interface Choice {
 	/** Whether a record must be looked at to know. */
 	readonly everyRecord: boolean;
@@ -179,7 +180,7 @@ function choiceOf(
 	return new CycleChoice(placeOf, separation, plan);
 }
 
-/** Coins in the order of records, a record's in the order of steps: the successes are walked along. */
+/** Orders the coins by record and then by step, and skips from one success to the next. */
 class PoissonChoice implements Choice {
 	readonly everyRecord = false;
 	readonly #first: number;
@@ -245,7 +246,7 @@ class CycleChoice implements Choice {
 	}
 }
 
-/** Gathers records until there are enough to hand on. */
+/** Buffers records into blocks for a consumer. */
 class Block {
 	readonly part: Part;
 	readonly #every: EveryRecord;

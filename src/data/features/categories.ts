@@ -16,7 +16,7 @@ function shortestDecimal(text: string): string {
 	return `${sign}${whole || "0"}${end === 0 ? "" : "."}${fraction.slice(0, end)}`;
 }
 
-/** What is left of a text without its case, surrounding blanks and trailing zeros of a fraction. */
+/** Normalizes a text's case, surrounding blanks and trailing fractional zeros. */
 export function categoryKey(text: string): string {
 	return shortestDecimal(caseless(text));
 }

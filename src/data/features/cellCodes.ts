@@ -9,7 +9,7 @@ import { dayBounds, type FeatureColumn, isLenient, wordsOf } from "./featureColu
 import { numberIn } from "./numberTexts.ts";
 import { normalText } from "./text.ts";
 
-/** Reads a cell: NaN for a missing value, infinity for a text that means nothing in its column. */
+/** Parses a cell. Returns NaN for a missing value, and infinity for text that is invalid in its column. */
 export type CellCode = (text: string) => number;
 
 /** A column as it is read. `otherCode`, of a class label: the code of every non-empty text outside its list. */
@@ -22,7 +22,7 @@ export type ValueReader = (text: string) => number | undefined;
 export const ANY_NUMBER: FeatureColumn = { name: "", kind: "number", bounds: [0, 1] };
 export const ANY_DATE: FeatureColumn = { name: "", kind: "date", bounds: ["1600-01-01", "2099-12-31"] };
 
-/** What programs and people write for a missing value, in lower case. */
+/** Common spellings of a missing value, in lower case. */
 export const MISSING_WORDS: ReadonlySet<string> = new Set([
 	"",
 	"na",
@@ -95,7 +95,7 @@ export function missingCodeTest(
 	]);
 	if (column.kind === "category" || column.kind === "yes-no") return (text) => lookup(text) === 1;
 	const values = missingCodeValues(column, format);
-	// A text that has a value is judged by it: 9,000 may be nine thousand, and then is not the code 9.
+	// Text that parses is compared by value: 9,000 may be nine thousand, which is not the code 9.
 	return (text, value) =>
 		value === undefined ? lookup(text) !== undefined : values.has(value) || codes.includes(text);
 }

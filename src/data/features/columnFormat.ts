@@ -43,7 +43,10 @@ export const columnFormatSchema = z.strictObject({
 });
 export type ColumnFormat = z.infer<typeof columnFormatSchema>;
 
-/** What an operator states about a file: for all its columns, and under `formats` for single ones, by name. */
+/**
+ * The formats that an operator declares for a file: defaults for all columns, and overrides by name under
+ * `formats`.
+ */
 export const statedFormatsSchema = columnFormatSchema.extend({
 	formats: z.record(z.string(), columnFormatSchema).optional(),
 });

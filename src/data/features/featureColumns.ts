@@ -164,7 +164,7 @@ export function isLenient(column: FeatureColumn): boolean {
 	return column.kind !== "category" && column.unreadable === "missing";
 }
 
-/** What means yes and what no. Cells match these words as they match categories. */
+/** Returns the words that mean yes and no. Cells match them as they match categories. */
 export function wordsOf({ yes, no }: Pick<YesNoColumn, "yes" | "no">): {
 	readonly yes: readonly string[];
 	readonly no: readonly string[];
@@ -190,7 +190,7 @@ const countedFeatures = z
 		"bounds must be a single pair, or one pair per feature",
 	);
 
-/** Images, texts, anything that only a trainer of the organization's own reads. */
+/** Features that only the organization's own trainer reads, such as images or text. */
 const heldFeatures = z.strictObject({
 	heldBy: z
 		.literal("trainer")
@@ -205,7 +205,7 @@ function isPair(bounds: [number, number] | [number, number][]): bounds is [numbe
 	return typeof bounds[0] === "number";
 }
 
-/** One form for both: columns taken by place are numbers without a name, called after their place. */
+/** Returns the feature columns. Positional features become numeric columns named after their position. */
 export function columnsOf(features: Features): readonly FeatureColumn[] {
 	if ("columns" in features) return features.columns;
 	if ("heldBy" in features) return [];
@@ -217,7 +217,10 @@ export function columnsOf(features: Features): readonly FeatureColumn[] {
 	}));
 }
 
-/** For people: what counts its columns, with the names that a file has for them. @param header of the features, in order */
+/**
+ * Names positional features after a file's header, for display.
+ * @param header the names of the feature columns, in order
+ */
 export function withNames(features: Features, header: readonly string[]): Features {
 	if (!("count" in features) || header.length !== features.count) return features;
 	const columns = columnsOf(features).map((column, place) => ({ ...column, name: header[place]! }));

@@ -8,19 +8,19 @@
 import type { Floats } from "../dataset.ts";
 import { type Bounds, columnsOf, dayOf, type FeatureColumn, type Features } from "./featureColumns.ts";
 
-/** What one column becomes: one scaled input and perhaps one that tells of a missing value, or one for each category. */
+/** The inputs of one column: a scaled value with an optional missing indicator, or a one-hot encoding. */
 export type ColumnInputs =
 	| { readonly kind: "scaled"; readonly first: number; readonly bounds: Bounds; readonly fill?: number }
 	| { readonly kind: "oneHot"; readonly first: number; readonly values: number };
 
 export class FeatureEncoder {
-	/** One for each column, in the order of the description. */
+	/** The columns in schema order. */
 	readonly columns: readonly FeatureColumn[];
-	/** What each column becomes, and where it stands among a model's inputs. */
+	/** Each column's encoding and offset among the model inputs. */
 	readonly layout: readonly ColumnInputs[];
 	/** Names of a model's inputs. */
 	readonly inputs: readonly string[];
-	/** Inputs of a model. */
+	/** The number of model inputs. */
 	readonly width: number;
 	readonly scale: Features["scale"];
 
@@ -45,10 +45,10 @@ export class FeatureEncoder {
 	}
 
 	/**
-	 * Writes the inputs that one column of a record becomes.
-	 * @param column its place in the description
-	 * @param into holds the record's `width` inputs from `offset` on
-	 * @returns false where the value is missing, or infinite, and the description has none to put there
+	 * Writes the inputs of one column of a record.
+	 * @param column the column's index in the schema
+	 * @param into holds the record's `width` inputs, starting at `offset`
+	 * @returns false if the value is infinite, or missing without a replacement in the schema
 	 */
 	write(column: number, code: number, into: Floats, offset = 0): boolean {
 		const part = this.layout[column]!;
@@ -71,7 +71,7 @@ export class FeatureEncoder {
 	}
 }
 
-/** How many inputs a model of such records has. */
+/** Returns the number of model inputs for these features. */
 export function inputCount({ features }: { readonly features: Features }): number {
 	return "count" in features ? features.count : columnsOf(features).flatMap(inputNames).length;
 }
@@ -108,12 +108,12 @@ export function scaled(value: number, [least, largest]: Bounds, scale: Features[
 	return scale === "unit" ? unit : 2 * unit - 1;
 }
 
-/** The same for what a regression learns: it is scaled whatever the features are. */
+/** Scales a regression label. Labels are scaled even if the features are not. */
 export function scaledLabel(value: number, bounds: Bounds, scale: Features["scale"]): number {
 	return scaled(value, bounds, scale === "none" ? "symmetric" : scale);
 }
 
-/** What the bounds become. */
+/** Returns the scaled bounds. */
 export function rangeOf(bounds: Bounds, scale: Features["scale"]): Bounds {
 	return [scaled(bounds[0], bounds, scale), scaled(bounds[1], bounds, scale)];
 }

@@ -5,7 +5,7 @@ import { columnsOf, type FeatureColumn, type Features } from "./featureColumns.t
 import { keyColumnsOf } from "./keyColumns.ts";
 import { caseless, normalText } from "./text.ts";
 
-/** Columns that an error lists of each kind. */
+/** The maximum number of columns of each kind that an error lists. */
 const MAX_LISTED = 100;
 
 /** The parts of a dataset schema that select columns. */
@@ -17,14 +17,14 @@ interface SchemaColumns {
 	readonly ignore?: readonly string[] | undefined;
 }
 
-/** Where a column stands in the file, from 0, and its name there. */
+/** A column's index and name in the file. */
 interface PlacedColumn {
 	readonly place: number;
 	readonly name: string;
 }
 
 export interface SourceColumns {
-	/** In the order of the description, whatever the file's is. */
+	/** The features in schema order. */
 	readonly features: readonly (PlacedColumn & { readonly as: FeatureColumn })[];
 	/** Undefined for records without one. */
 	readonly label: PlacedColumn | undefined;
@@ -33,12 +33,12 @@ export interface SourceColumns {
 }
 
 /**
- * Matches a header with a description: by name where it names its columns, else by place.
- * @param header names of all columns, in the order of the file
- * @param source what has them, in errors: `Data file /srv/patients.csv`
- * @throws AlthingError `data.wrong_columns` naming all columns that are missing, extra or renamed; where the
- *   description names none, `data.wrong_feature_count`, `data.missing_label_column`, `data.missing_key_column`;
- *   `data.duplicate_column`
+ * Matches a header with a schema, by name or else by position.
+ * @param header the names of all columns, in file order
+ * @param source the name used in errors, such as `Data file /srv/patients.csv`
+ * @throws AlthingError `data.wrong_columns` listing all missing, extra or renamed columns;
+ *   `data.duplicate_column`; and for a positional schema, `data.wrong_feature_count`,
+ *   `data.missing_label_column`, `data.missing_key_column`
  */
 export function sourceColumns(
 	description: SchemaColumns,
@@ -103,8 +103,8 @@ export function requireFeatureCount(actual: number, { name, features }: SchemaCo
 }
 
 /**
- * A header in the spelling of the names that are looked for: some programs write all names in capitals. Not where the
- * case is all that tells two columns apart.
+ * Respells header names in the schema's case, since some programs write them in capitals. Names that differ
+ * only in case are left unchanged.
  */
 function inTheirCase(header: readonly string[], wanted: readonly string[]): readonly string[] {
 	const [inHeader, inWanted] = [Map.groupBy(header, caseless), Map.groupBy(wanted, caseless)];
@@ -133,7 +133,7 @@ function requireColumn(
 	);
 }
 
-/** Two columns of one name cannot be told apart, unless nobody reads them. */
+/** Rejects duplicate column names, unless they are ignored. */
 function requireDistinct(header: readonly string[], ignored: ReadonlySet<string>, source: string): void {
 	const names = header.map(normalText);
 	const places = firstPlaces(names);
@@ -146,7 +146,7 @@ function requireDistinct(header: readonly string[], ignored: ReadonlySet<string>
 	);
 }
 
-/** What stands in place of a header may be a record, which no error quotes. */
+/** The first line may be a record, so this error does not quote it. */
 function noColumns(source: string, description: string): AlthingError {
 	return new AlthingError(
 		"data.wrong_columns",

@@ -17,7 +17,7 @@ export interface FormatRequest {
 	/** Only these are looked at: an ignored column decides nothing. */
 	readonly columns: readonly FormatColumn[];
 	readonly stated: StatedFormats;
-	/** Whether 1.234 is little more than one in this kind of file, where no cell shows it. */
+	/** How strongly the file type implies that the point in 1.234 is a decimal mark. */
 	readonly pointConvention: Convention;
 }
 

@@ -89,7 +89,10 @@ function withoutSchema(question: Question, answer: Answer, pooled: readonly numb
 	return staysText ? { findings: [{ kind: "read as text", records: open }] } : answer;
 }
 
-/** A stated format stands unless most cells that show a format show another. Other strays are found when cells are read. */
+/**
+ * Accepts a declared format unless most informative cells contradict it. Other stray cells are found when the
+ * records are read.
+ */
 function asStated(question: Question, convention: Convention): Answer {
 	const { key, evidence, stated } = question;
 	const { against, ambiguous, open } = evidence;

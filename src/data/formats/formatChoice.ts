@@ -13,8 +13,8 @@ export interface Witness {
 }
 
 /**
- * What settles 1.234 or 03.04.1980 where no cell of the column does: nothing; the convention, unless other columns
- * show another format; or the convention alone.
+ * How ambiguous cells such as 1.234 or 03.04.1980 are resolved without evidence in their column: not at all,
+ * by convention unless other columns disagree, or always by convention.
  */
 export type Convention = "none" | "weak" | "firm";
 

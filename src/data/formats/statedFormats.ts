@@ -59,7 +59,7 @@ export function overriding(earlier: StatedFormats, later: StatedFormats): Stated
 	};
 }
 
-/** Without keys that have no value, which the store does not take. */
+/** Merges formats, omitting undefined properties, which the store rejects. */
 function merged(earlier: ColumnFormat, later: ColumnFormat = {}): ColumnFormat {
 	const { decimal = earlier.decimal, dateFormat = earlier.dateFormat } = later;
 	const codes = new Set([...(earlier.missingValues ?? []), ...(later.missingValues ?? [])]);

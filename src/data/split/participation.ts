@@ -12,23 +12,23 @@ import type { Dataset } from "../dataset.ts";
 import { KeyedRecordHash } from "./recordHash.ts";
 
 /**
- * A record's place in the cycle.
- * @param key the site's secret 32-byte key for this data set
- * @param count rounds of a cycle
- * @param width features of a record
- * @returns of a record's features, which start at `offset`, and its label, the place in [0, count)
+ * Builds the function that assigns a record to a round of the cycle.
+ * @param key the dataset's secret 32-byte key
+ * @param count the number of rounds in a cycle
+ * @param width the number of features
+ * @returns a function from a record's features (starting at `offset`) and label to an index in [0, count)
  */
 export function participationPlace(
 	key: Uint8Array,
 	count: number,
 	width: number,
 ): (features: Float32Array, offset: number, label: number) => number {
-	// Another key than the held-out split's: places must not depend on which part a record is in.
+	// A separate key, so that the round is independent of the train/test split.
 	const hash = new KeyedRecordHash(hashFields("althing/participation/1", key), width);
 	return (features, offset, label) => hash.uint48(features, offset, label) % count;
 }
 
-/** The place of each row: by its lot, or as {@link participationPlace} gives it. */
+/** Returns each row's round in the cycle, from its lot or else from {@link participationPlace}. */
 export function participationSlots(dataset: Dataset, key: Uint8Array, count: number): Uint32Array {
 	if (dataset.lots !== undefined) return dataset.lots.map((lot) => lot % count);
 	const width = dataset.columns.length;

@@ -36,8 +36,8 @@ export function heldOutTest(
 }
 
 /**
- * Records are held out whose hash of 48 bits is below it.
- * @param heldOutFraction expected share held out, in [0, 1)
+ * Returns the 48-bit hash threshold below which a record is in the test set.
+ * @param heldOutFraction the expected test fraction, in [0, 1)
  * @throws AlthingError `data.bad_split`
  */
 export function heldOutThreshold(heldOutFraction: number): number {
@@ -49,8 +49,7 @@ export function heldOutThreshold(heldOutFraction: number): number {
 }
 
 /**
- * Splits simulated records one by one; equal ones land in the same part.
- * @param key and heldOutFraction as {@link heldOutTest} has them
+ * Splits simulated records with {@link heldOutTest}. Identical records end up on the same side.
  * @throws AlthingError `data.bad_split`
  */
 export function splitHeldOut(dataset: Dataset, key: Uint8Array, heldOutFraction: number): SplitDataset {

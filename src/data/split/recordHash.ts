@@ -34,7 +34,7 @@ export class KeyedRecordHash {
 	uint48(features: Float32Array, offset: number, label: number): number {
 		for (let i = 0; i < this.#width; i++) this.#record.setFloat32(4 * i, features[offset + i]!, true);
 		this.#record.setFloat32(4 * this.#width, label, true);
-		// A digest as a string takes half the time of one in a buffer of its own.
+		// A string digest takes half the time of a newly allocated buffer.
 		const digest = createHmac("sha256", this.#key).update(this.#record).digest("binary");
 		let value = 0;
 		for (let i = 0; i < RESULT_BYTES; i++) value = 256 * value + digest.charCodeAt(i);

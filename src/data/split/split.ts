@@ -37,12 +37,12 @@ export function isLegacySplit(kind: SplitKind): kind is "raw" | "scaled" {
 	return kind === "raw" || kind === "scaled";
 }
 
-/** What a source must hand out for a split, beside the codes. */
+/** Returns the extra codes that a source must yield for this kind of split. */
 export function neededFor(kind: SplitKind): { readonly raw: boolean; readonly cells: boolean } {
 	return { raw: kind === "raw", cells: !isLegacySplit(kind) };
 }
 
-/** Assigns the rows of one pass to their parts. */
+/** Assigns the rows of one pass to the training or test set. */
 export interface Splitter {
 	/** If set, every row of the pass must be asked about exactly once, in any order. */
 	readonly needsEveryRow: boolean;
@@ -64,7 +64,7 @@ export function splitterOf(
 		: cellSplitter(split, source.name);
 }
 
-/** The records are not those that were registered. */
+/** Returns the error for a source that has changed since registration. */
 export function changed(source: string): AlthingError {
 	return new AlthingError(
 		"data.changed",
@@ -84,7 +84,7 @@ function cellSplitter({ kind, key, heldOutFraction }: Split, source: string): Sp
 		isHeldOut(chunk, row) {
 			content = hashes.content(chunk, row);
 			occurrence = counter?.add(content, hashes.reading(chunk, row, content)) ?? 0;
-			// Registration never chooses this split for so many rows.
+			// Registration never chooses this split for this many rows.
 			if (counter !== undefined && counter.distinct > MAX_DISTINCT) throw changed(source);
 			return hashes.split(content, occurrence) < threshold;
 		},

@@ -16,13 +16,13 @@ export interface ColumnSummary {
 	readonly kind: FeatureColumn["kind"] | "label";
 	/** Cells without a value. */
 	readonly missing: number;
-	/** Cells whose text is no number, date, or answer, where the column has these. */
+	/** Cells that cannot be parsed as the column's kind. */
 	readonly unreadable: number;
 	/** The first of them, from 1. */
 	readonly firstUnreadable?: number;
-	/** Cells beyond the public bounds, which are moved to them; or outside the public list. */
+	/** Cells outside the public bounds, which are clamped, or outside the public list. */
 	readonly outside: number;
-	/** The values differ, and the bounds make one of them all. */
+	/** Whether clamping makes differing values all equal. */
 	readonly flattened: boolean;
 	/** Where the first cells of each sort are: `lines 4, 9`. */
 	readonly where?: Partial<Record<(typeof FINDINGS)[number], string>>;
@@ -41,7 +41,7 @@ export function withWarnings(summary: DataSummary, more: readonly string[]): Dat
 	return more.length === 0 ? summary : { ...summary, warnings: [...(summary.warnings ?? []), ...more] };
 }
 
-/** What can be said of a column's numbers as they come. */
+/** Running statistics of one column's codes. */
 class Tally {
 	readonly missing = new RecordTally();
 	readonly unreadable = new RecordTally();
@@ -69,7 +69,7 @@ class Tally {
 		}
 	}
 
-	/** Whether the bounds leave one value of several. */
+	/** Whether clamping maps all of several distinct values to one. */
 	get flattened(): boolean {
 		if (this.#bounds === undefined || !(this.#least < this.#largest)) return false;
 		const [least, largest] = this.#bounds;
@@ -79,7 +79,7 @@ class Tally {
 
 const CONTENTS = 2 ** 52;
 
-/** A sum over the records, so that their order does not matter, of a mixture of each one's cells. */
+/** Returns an order-independent digest: the sum of a hash of each record's cells. */
 function contentOf(raw: readonly Float32Array[], rows: number): number {
 	const columns = raw.map((column) => new Uint32Array(column.buffer, column.byteOffset, rows));
 	let sum = 0;
@@ -123,7 +123,7 @@ class RecordSurvey {
 		if (raw !== undefined) this.#content = (this.#content + contentOf(raw, rows)) % CONTENTS;
 	}
 
-	/** The same for the same records in any order; by accident alone for others. */
+	/** The digest of the records, which does not depend on their order. */
 	get content(): number {
 		return this.#content;
 	}
@@ -193,7 +193,7 @@ function summaryOf(
 	};
 }
 
-/** What is likely a mistake of the description, or of the file's units: nobody would notice in a trained model. */
+/** Returns signs of a wrong schema or unit, which would go unnoticed in a trained model. */
 export function doubtful({ rows, columns }: DataSummary): readonly string[] {
 	return columns.flatMap(({ name, kind, missing, unreadable, outside, flattened }) => {
 		if (kind === "yes-no") return [];

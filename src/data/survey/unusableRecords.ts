@@ -8,8 +8,8 @@ import type { DatasetSchema } from "../schema.ts";
 import type { ColumnSummary, DataSummary } from "./recordSurvey.ts";
 
 /**
- * Everything that keeps the records from being used, in one error.
- * @param source names them
+ * Returns one error that lists every problem with the records, or undefined if there is none.
+ * @param source the name used in the message
  */
 export function unusable(
 	source: string,

@@ -8,9 +8,9 @@ import { MAX_LINE_BYTES, pastLimit } from "../limits.ts";
 
 /** Sheets compress 10 to 30 times, a ZIP bomb 1,000 times. */
 const MAX_COMPRESSION_RATIO = 200;
-/** Smaller parts may have any ratio. */
+/** Parts below this size are exempt from the ratio limit. */
 export const RATIO_FROM_BYTES = 2 ** 24;
-/** Of a part that stays in memory, such as the shared strings. */
+/** The size limit of a part that stays in memory, such as the shared strings. */
 const MAX_HELD_BYTES = 2 ** 28;
 const MAX_XML_DEPTH = 100;
 

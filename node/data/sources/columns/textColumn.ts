@@ -7,19 +7,19 @@ import bindings from "@duckdb/node-bindings";
 import type { Floats } from "../../../../src/data/dataset.ts";
 import type { CellCode } from "../../../../src/data/features/cellCodes.ts";
 
-/** Of a text in the engine's memory: its length, and the text itself if it is short, else a pointer to it. */
+/** The size of a DuckDB string cell: its length, followed by the inlined text or a pointer to it. */
 export const CELL_BYTES = 16;
 export const CELL_WORDS = CELL_BYTES / 4;
-/** Of the longest text that comes with its cell. */
+/** The length of the longest inlined string. */
 export const SHORT_BYTES = 12;
 export const POINTER_AT = 8;
-/** Texts remembered, each in the one place that its bytes give it. */
+/** The number of slots in the direct-mapped cache. */
 const REMEMBERED = 1024;
 const MAX_LONG = 4096;
 
 export class TextColumn {
 	readonly #codes: readonly CellCode[];
-	/** Bytes of short texts, and what they mean: one number for each code. */
+	/** The cached short strings, and below them their codes. */
 	readonly #words = new Uint32Array(REMEMBERED * CELL_WORDS).fill(0xffffffff);
 	readonly #known: Float64Array;
 	readonly #long = new Map<string, Float64Array>();
@@ -48,7 +48,7 @@ export class TextColumn {
 		}
 	}
 
-	/** @returns where its meaning stands */
+	/** @returns the offset of the string's codes in the cache */
 	#shortText(bytes: Uint8Array, words: Uint32Array, at: number): number {
 		const length = words[at]!;
 		const first = words[at + 1]!;
@@ -83,7 +83,7 @@ export class TextColumn {
 		const known = this.#long.get(text);
 		if (known !== undefined) return known;
 		const meaning = Float64Array.from(this.#codes, (code) => code(text));
-		// Free text does not come again.
+		// Free text does not repeat, so the cache is bounded.
 		if (this.#long.size >= MAX_LONG) this.#long.clear();
 		this.#long.set(text, meaning);
 		return meaning;

@@ -3,7 +3,7 @@ import type { Vector } from "@duckdb/node-bindings";
 import bindings from "@duckdb/node-bindings";
 import { CELL_BYTES, CELL_WORDS, POINTER_AT, SHORT_BYTES } from "../columns/textColumn.ts";
 
-/** Texts in the engine's memory begin at multiples of these. */
+/** The alignment of strings in DuckDB's memory. */
 const ALIGNED_BYTES = 8;
 
 /** Turns the UTF-8 bytes of a cell, from `start` to before `end`, into a text. */
@@ -12,9 +12,9 @@ export type CellDecoder = (bytes: Buffer, start: number, end: number) => string;
 export const wholeText: CellDecoder = (bytes, start, end) => bytes.toString("utf8", start, end);
 
 /**
- * Long texts mostly lie one after the other in the engine's memory. They are taken out together: an object of their own for
- * each would cost several times as much.
- * @param vector of texts, none of them NULL; valid as long as its chunk
+ * Returns the strings of a chunk. Long strings are mostly contiguous in DuckDB's memory and are copied
+ * together, which is several times cheaper than one buffer each.
+ * @param vector a VARCHAR vector without NULLs, valid as long as its chunk
  */
 export function textsOf(vector: Vector, rows: number, decode = wholeText): string[] {
 	const bytes = bindings.vector_get_data(vector, rows * CELL_BYTES);

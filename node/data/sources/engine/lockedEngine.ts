@@ -7,7 +7,7 @@ import { type DuckDBConnection, DuckDBInstance } from "@duckdb/node-api";
 
 export interface EngineLimits {
 	readonly threads: number;
-	/** Of the engine's own buffers. It spills nothing to the disk: what does not fit is an error. */
+	/** The limit on DuckDB's buffers. Spilling to disk is disabled, so exceeding it is an error. */
 	readonly memoryMiB: number;
 }
 
@@ -17,8 +17,8 @@ export interface LockedEngine {
 }
 
 /**
- * @param paths what may be read, and nothing else
- * @param beforeLock statements that need what the lock takes away (loading an installed extension)
+ * @param paths the only paths that may be read
+ * @param options.beforeLock statements that the sandbox would forbid, such as loading an installed extension
  */
 export async function openLockedEngine(
 	paths: readonly string[],
@@ -29,7 +29,7 @@ export async function openLockedEngine(
 		threads: String(limits.threads),
 		memory_limit: `${limits.memoryMiB}MiB`,
 		temp_directory: "",
-		// A pass reads every byte once: what it would keep of the file is never asked for again.
+		// A pass reads every byte once, so caching the file is useless.
 		enable_external_file_cache: "false",
 		autoinstall_known_extensions: "false",
 		autoload_known_extensions: "false",
@@ -56,12 +56,12 @@ export async function openLockedEngine(
 	}
 }
 
-/** A text literal. */
+/** Quotes an SQL string literal. */
 export function sqlText(text: string): string {
 	return `'${text.replaceAll("'", "''")}'`;
 }
 
-/** A quoted name. */
+/** Quotes an SQL identifier. */
 export function sqlName(name: string): string {
 	return `"${name.replaceAll('"', '""')}"`;
 }

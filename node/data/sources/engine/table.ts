@@ -9,34 +9,34 @@ import type { Notation } from "../../files/notation.ts";
 import { describedColumns } from "./rowNames.ts";
 
 export interface TableColumn {
-	/** In errors, and in descriptions. */
+	/** The name used in errors and schemas. */
 	readonly name: string;
-	/** In the engine's table. */
+	/** The name in the DuckDB table. */
 	readonly sqlName: string;
 	/** The engine's type. */
 	readonly type: string;
 	/** Row names of R or pandas, or an empty column without a name: no part of a record. */
 	readonly isRowNames?: boolean | undefined;
-	/** Of a zoned timestamp: the SQL of its local time. */
+	/** For a zoned timestamp, the SQL expression of its local time. */
 	readonly localSql?: string;
 	/** For the operator, if the column is read. */
 	readonly warning?: string;
 }
 
 export interface Table {
-	/** In errors. */
+	/** The name used in errors. */
 	readonly name: string;
-	/** What stands behind FROM. */
+	/** The FROM clause. */
 	readonly from: string;
-	/** Where records can be read from any place on. */
+	/** Present if reading can start at any record. */
 	readonly seekable?: {
-		/** A column with the records' places, and what stands behind FROM for that. */
+		/** The row number column, and the FROM clause that provides it. */
 		readonly place: string;
 		readonly from: string;
 		/** A query of one column: the number of records of each part, in order. */
 		readonly parts: string;
 	};
-	/** All of them, in the order of the source. */
+	/** All columns, in source order. */
 	readonly columns: readonly TableColumn[];
 	/** The source's own count, which every pass must reach. */
 	readonly records?: number | undefined;
@@ -46,11 +46,11 @@ export interface Table {
 	readonly hasTypedFractions?: SourceTexts["hasTypedFractions"];
 	/** For the raw codes of cells, and for datasets that were registered without formats. */
 	readonly notation: Notation;
-	/** The engine's error as ours: its own message may quote a record. */
+	/** Converts a DuckDB error, whose own message may quote a record. */
 	readonly explain: (error: unknown) => AlthingError;
 }
 
-/** A label is read as a feature of its kind is. */
+/** Returns the column definition by which the label is parsed. */
 export function labelColumn({ label }: DatasetSchema): ReadColumn {
 	if (label.kind === "none") return ANY_NUMBER;
 	if (label.kind === "number") return { ...ANY_NUMBER, missingValues: label.missingValues };
@@ -59,7 +59,7 @@ export function labelColumn({ label }: DatasetSchema): ReadColumn {
 	return { kind: "category", name: "", values: classes.map(normalText), ...other };
 }
 
-/** So that neither the file's order nor its capitals matter. */
+/** Sorts columns by caseless name, so that neither their order nor their case matters. */
 export function inOrderOfNames(
 	names: readonly string[],
 ): { readonly place: number; readonly name: string }[] {
@@ -69,8 +69,8 @@ export function inOrderOfNames(
 }
 
 /**
- * Places of the columns of a text that are read as plain numbers: those that a description takes for numbers.
- * @param texts places that are known to hold more than that; undefined for all
+ * Returns the indices of the CSV columns that DuckDB parses as numbers.
+ * @param texts indices of numeric columns known to hold other text; undefined for all
  */
 export function plainPlaces(
 	description: DatasetSchema,

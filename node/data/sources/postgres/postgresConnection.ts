@@ -40,7 +40,7 @@ export async function connect(
 		database,
 		user,
 		password,
-		// Stated always: what is left out is taken from the environment.
+		// Always set, because the driver would otherwise take it from the environment.
 		ssl: isLoopback(host)
 			? false
 			: { rejectUnauthorized: true, minVersion: "TLSv1.2", ...(ca === undefined ? {} : { ca }) },
@@ -49,7 +49,7 @@ export async function connect(
 		keepAlive: true,
 		application_name: "althing",
 	});
-	// A connection lost between two questions is told to the next one.
+	// A connection lost between queries is reported by the next query.
 	client.on("error", () => {});
 	try {
 		await client.connect();
@@ -60,7 +60,7 @@ export async function connect(
 	}
 }
 
-/** Without what the server said. */
+/** Converts a driver error, omitting the server's message. */
 export function explained(error: unknown, name: string): AlthingError {
 	if (error instanceof AlthingError) return error;
 	const { code = "", message = "" } = error as { code?: string; message?: string };

@@ -28,14 +28,13 @@ import { connect, explained, nameOf, type PostgresTable } from "./postgresConnec
 const FETCHED_ROWS = 4096;
 
 /**
- * Set within the transaction: a pooler such as PgBouncer refuses what is set when a connection starts, and a role's
- * time limits are for the questions of people, not for passes that take minutes. Settings that a release does not have
- * are left out.
+ * Applied inside the transaction, because poolers such as PgBouncer reject startup parameters. Timeouts are
+ * disabled, since a pass takes minutes. Settings that the server lacks are skipped.
  */
 const SETTINGS = `SELECT set_config(name, CASE name WHEN 'extra_float_digits' THEN '3' WHEN 'DateStyle' THEN 'ISO' ELSE '0' END, true)
 FROM pg_settings WHERE name IN ('extra_float_digits', 'DateStyle', 'statement_timeout', 'transaction_timeout', 'idle_in_transaction_session_timeout')`;
 
-/** A materialized view is in no information_schema, so the catalog itself is asked. */
+/** Queries the catalog, because information_schema omits materialized views. */
 const COLUMNS = `SELECT a.attname, format_type(coalesce(nullif(t.typbasetype, 0), t.oid), NULL)
 FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid JOIN pg_namespace n ON n.oid = c.relnamespace
 JOIN pg_type t ON t.oid = a.atttypid
@@ -50,7 +49,7 @@ export async function openPostgres(table: PostgresTable, description: DatasetSch
 	const name = nameOf(table);
 	const { client, socket } = await connect(table, name);
 	try {
-		// What is asked for has no value of a record in it: a plan, and column names.
+		// These statements return only metadata, never a record's value.
 		await client.query("BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY");
 		await client.query(SETTINGS);
 		const { rows } = await client.query<[string, string]>({

@@ -7,7 +7,7 @@ import { withLocalTimes } from "./parquetZones.ts";
 
 /** Folders that are named like `year=2024` add no columns. */
 export const NO_PATH_COLUMNS = "hive_partitioning = false";
-/** The engine's column of a record's place in the file. */
+/** DuckDB's virtual row number column. */
 const PLACE = "file_row_number";
 
 /** @throws AlthingError `data.unreadable` */
@@ -47,7 +47,7 @@ async function statedRecords({ connection }: LockedEngine, location: string): Pr
 	return Number(result.getRows()[0]?.[0]) || undefined;
 }
 
-/** Row groups are read in any order at no cost: the engine looks at no others. */
+/** Row groups can be read in any order, because DuckDB skips the others. */
 function seekable(location: string): NonNullable<Table["seekable"]> {
 	return {
 		place: PLACE,

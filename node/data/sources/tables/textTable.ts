@@ -10,13 +10,13 @@ import { markingRowNames } from "../engine/rowNames.ts";
 import type { Table, TableColumn } from "../engine/table.ts";
 
 export interface TextTableOptions {
-	/** As people know it. */
+	/** The path shown in messages. */
 	readonly path: string;
-	/** What the engine reads in its place: a copy in UTF-8. */
+	/** The UTF-8 copy that DuckDB reads instead. */
 	readonly copy?: string | undefined;
 	/**
-	 * Places of columns that are read as numbers, which costs less than a text that is then looked at. All their cells must
-	 * be empty or plain numbers.
+	 * Indices of columns that DuckDB parses as numbers, which is faster than decoding text. All their cells
+	 * must be empty or plain numbers.
 	 */
 	readonly plain?: ReadonlySet<number>;
 }
@@ -76,7 +76,7 @@ function asCopied(format: TextFormat): TextFormat & { readonly linesAreRows: boo
 	};
 }
 
-/** What the engine says quotes lines of the file, so that only its kind is taken from it. */
+/** DuckDB's messages quote lines of the file, so only the kind of error is kept. */
 function explained(path: string, error: unknown): AlthingError {
 	const said = error instanceof Error ? error.message : "";
 	if (said.startsWith("Out of Memory Error"))
