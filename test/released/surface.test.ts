@@ -1,4 +1,4 @@
-/** Programs written for commit 03bc768 find all that they use in the current version. */
+/** Programs written for commits 03bc768 and 39eec549 find all that they use in the current version. */
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
@@ -12,6 +12,7 @@ import {
 } from "../../src/catalog/specification.ts";
 import { planJob } from "../src/catalog/jobPlan.ts";
 import released from "./03bc768/surface.json" with { type: "json" };
+import second from "./39eec549/surface.json" with { type: "json" };
 import { losses } from "./losses.ts";
 
 const before = released as unknown as Surface;
@@ -71,15 +72,28 @@ describe("the surface of 03bc768", () => {
 	});
 });
 
-describe("the example files of 03bc768", () => {
+describe("the surface of 39eec549", () => {
+	it("is all there, new things aside", () => {
+		expect(losses(second as unknown as Surface, surface())).toEqual([]);
+	});
+});
+
+describe.each(["03bc768", "39eec549"])("the example files of %s", (commit) => {
 	const examples: Example[] = parse(
-		readFileSync(new URL("./03bc768/examples.yaml", import.meta.url), "utf8"),
+		readFileSync(new URL(`./${commit}/examples.yaml`, import.meta.url), "utf8"),
 	);
 	const jobs = examples.filter(({ specificationHash }) => specificationHash !== undefined);
 
-	/** That release wrote its default cap into every query job that it signed. A job without one is sized by its datasets. */
-	const asSigned = (job: { readonly query?: object }) =>
-		job.query === undefined ? job : { ...job, query: { maximumRecordsPerSite: 1_000_000, ...job.query } };
+	/** Adds the defaults that those releases wrote into the jobs they signed, and that have since been corrected. */
+	const asSigned = (job: { query?: object; keys?: { fields: object[] } }) => {
+		if (job.query !== undefined) job.query = { maximumRecordsPerSite: 1_000_000, ...job.query };
+		if (job.keys !== undefined)
+			job.keys.fields = job.keys.fields.map((field) => ({
+				ignore: ["case", "accents", "spaces", "punctuation"],
+				...field,
+			}));
+		return job;
+	};
 
 	it.each(examples)("$from is a valid $kind", ({ kind, text }) => {
 		expect(writtenFiles[kind].safeParse(parse(text)).error).toBeUndefined();
