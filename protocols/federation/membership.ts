@@ -13,6 +13,7 @@ import type { Effects, Machine, RandomBytes } from "../contract.ts";
 import { quorum } from "../decision/index.ts";
 import { EffectCollector } from "../effects.ts";
 import { GossipPace } from "../gossipPace.ts";
+import type { MembershipPolicy } from "./approval/approvals.ts";
 import { Approvals } from "./approval/approvals.ts";
 import type { PendingRequest } from "./approval/pendingRequests.ts";
 import { Candidate, type CandidateAnswer } from "./candidate.ts";
@@ -25,7 +26,7 @@ import { formatTicket, issueTicket, type Ticket, verifyTicket } from "./charter/
 import { CANDIDATE_RETRY_MS, DECISION_TICK_MS, GOSSIP_FANOUT, GOSSIP_MS } from "./constants.ts";
 import { blame, forkFaults, messageOf } from "./faults.ts";
 import type { FederationMessage, StatusMessage } from "./messages.ts";
-import type { FederationOutput, MembershipPolicy } from "./outputs.ts";
+import type { FederationOutput } from "./outputs.ts";
 import { chainPiece, lastMembershipOf, statusGap, statusOf } from "./sync.ts";
 import { CharterDecision, type Out } from "./version/charterDecision.ts";
 import { decodeWriteAhead, encodeWriteAhead, type FederationWriteAhead, versionOf } from "./writeAhead.ts";

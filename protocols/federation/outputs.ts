@@ -2,12 +2,6 @@
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { PendingRequest } from "./approval/pendingRequests.ts";
 import type { CharterChain, ForkProof } from "./charter/chain.ts";
-import type { ChangeRequest } from "./charter/changeRequest.ts";
-
-/** What the organization answers without asking a person. */
-export interface MembershipPolicy {
-	autoApprove(request: ChangeRequest): boolean;
-}
 
 export type FederationOutput =
 	/** The chain grew (or was received whole by a new member): keep it. */

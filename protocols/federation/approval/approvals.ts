@@ -15,12 +15,16 @@ import {
 import { memberOf } from "../charter/charter.ts";
 import { type Ticket, verifyTicket } from "../charter/ticket.ts";
 import { blame } from "../faults.ts";
-import type { MembershipPolicy } from "../outputs.ts";
 import type { Out } from "../version/charterDecision.ts";
 import type { Proposal } from "../version/proposal.ts";
 import { encodeWriteAhead, type FederationWriteAhead } from "../writeAhead.ts";
 import { Gathering } from "./gathering.ts";
 import { PendingRequests } from "./pendingRequests.ts";
+
+/** What the organization answers without asking a person. */
+export interface MembershipPolicy {
+	autoApprove(request: ChangeRequest): boolean;
+}
 
 export interface ApprovalsOptions {
 	readonly self: SigningKey;

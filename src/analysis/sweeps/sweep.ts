@@ -1,7 +1,7 @@
 /** What all sweeps have in common: trials that somebody else carries out, and figures from fresh seeds. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Distance } from "../../learning/measures/distance.ts";
-import type { Measures } from "../../learning/measures/measures.ts";
+import type { Measures } from "../../learning/measures/figures.ts";
 import { type OverSeeds, overSeeds } from "../../learning/measures/seeds.ts";
 import type { SimulatedJob } from "../simulation/simulatedJob.ts";
 import type { Setting } from "./setting.ts";

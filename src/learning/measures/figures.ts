@@ -1,6 +1,5 @@
 /** What a tally says of a model, exact or noised: measures, gaps and distance, each with its interval. */
 import type { Distance } from "./distance.ts";
-import type { Measures } from "./measures.ts";
 import { binnedAuc } from "./ranking.ts";
 import {
 	complement,
@@ -15,6 +14,21 @@ import {
 	Z_95,
 } from "./shares.ts";
 import type { Tally } from "./tally.ts";
+
+/** A measure is absent where it is not defined: for the other task, or an AUC where all labels are one. */
+export interface Measures<Figure = number> {
+	readonly accuracy?: Figure | undefined;
+	/** Area under the ROC curve; with more than two classes the mean of each against the rest. */
+	readonly auc?: Figure | undefined;
+	/** Of class 1; with more than two classes the mean over those that occur or are predicted. */
+	readonly f1?: Figure | undefined;
+	/** Expected calibration error in equal bins: of class 1, or with more classes of the most probable one. */
+	readonly calibrationError?: Figure | undefined;
+	readonly meanAbsoluteError?: Figure | undefined;
+	readonly rootMeanSquaredError?: Figure | undefined;
+	/** The share of the labels' variance that the model explains. */
+	readonly r2?: Figure | undefined;
+}
 
 /** What is compared between groups or sites. The three rates are of groups, and of class 1 of two. */
 const COMPARED = [

@@ -1,23 +1,8 @@
 /** How good predictions are, exactly. The definitions are scikit-learn's. */
-import { classMeasuresOf } from "./figures.ts";
+import { classMeasuresOf, type Measures } from "./figures.ts";
 import { type Predictions, requirePredictions } from "./predictions.ts";
 import { exactAuc } from "./ranking.ts";
 import { Tally } from "./tally.ts";
-
-/** A measure is absent where it is not defined: for the other task, or an AUC where all labels are one. */
-export interface Measures<Figure = number> {
-	readonly accuracy?: Figure | undefined;
-	/** Area under the ROC curve; with more than two classes the mean of each against the rest. */
-	readonly auc?: Figure | undefined;
-	/** Of class 1; with more than two classes the mean over those that occur or are predicted. */
-	readonly f1?: Figure | undefined;
-	/** Expected calibration error in equal bins: of class 1, or with more classes of the most probable one. */
-	readonly calibrationError?: Figure | undefined;
-	readonly meanAbsoluteError?: Figure | undefined;
-	readonly rootMeanSquaredError?: Figure | undefined;
-	/** The share of the labels' variance that the model explains. */
-	readonly r2?: Figure | undefined;
-}
 
 /** @throws AlthingError `analysis.bad_predictions` */
 export function measure(predictions: Predictions): Measures {
