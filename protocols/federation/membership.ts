@@ -23,12 +23,12 @@ import { charterHash, memberOf } from "./charter/charter.ts";
 import type { Declaration } from "./charter/declaration.ts";
 import type { Rules } from "./charter/rules.ts";
 import { formatTicket, issueTicket, type Ticket, verifyTicket } from "./charter/ticket.ts";
+import { CharterDecision, type Out } from "./charterDecision.ts";
 import { CANDIDATE_RETRY_MS, DECISION_TICK_MS, GOSSIP_FANOUT, GOSSIP_MS } from "./constants.ts";
 import { blame, forkFaults, messageOf } from "./faults.ts";
 import type { FederationMessage, StatusMessage } from "./messages.ts";
 import type { FederationOutput } from "./outputs.ts";
 import { chainPiece, lastMembershipOf, statusGap, statusOf } from "./sync.ts";
-import { CharterDecision, type Out } from "./version/charterDecision.ts";
 import { decodeWriteAhead, encodeWriteAhead, type FederationWriteAhead, versionOf } from "./writeAhead.ts";
 
 type Step = Effects<FederationMessage, never, FederationOutput, Uint8Array>;

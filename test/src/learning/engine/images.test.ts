@@ -1,7 +1,7 @@
 /** The fast ways of the ONNX backend against TensorFlow.js, which unfolds windows and knows none of them. */
 import { expect, test } from "vitest";
 import type { z } from "zod";
-import { channelBlock } from "../../../../src/learning/engine/images/channelBlock.ts";
+import { channelBlock } from "../../../../src/learning/engine/emitter/channelBlock.ts";
 import {
 	type modelSchema,
 	parameterCount,

@@ -2,8 +2,8 @@
  * Deciding one next version of the charter: the slot `charter/<version>` with what its values stand for. Knows nothing
  * of networks; the membership machine feeds it and carries its messages.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import {
 	Decision,
 	type DecisionMessage,
@@ -12,17 +12,23 @@ import {
 	Pace,
 	restoredState,
 	type SignedStatement,
-} from "../../decision/index.ts";
-import type { EffectCollector } from "../../effects.ts";
-import { type ChainLink, type CharterChain, charterSlot, isVoted } from "../charter/chain.ts";
-import { type Charter, charterHash } from "../charter/charter.ts";
-import { CLOCK_TOLERANCE_MS, EARLIER_VOTES_ITERATIONS, EXCHANGE_MS, PAUSE_MS } from "../constants.ts";
-import type { FederationMessage } from "../messages.ts";
-import type { FederationOutput } from "../outputs.ts";
-import { encodeWriteAhead, type FederationWriteAhead, versionOf } from "../writeAhead.ts";
-import { type EarlierVote, EarlierVotes } from "./earlierVotes.ts";
-import { Patience } from "./patience.ts";
-import { checkProposal, leadersOf, type Proposal, restoredProposal, type Verified } from "./proposal.ts";
+} from "../decision/index.ts";
+import type { EffectCollector } from "../effects.ts";
+import { type ChainLink, type CharterChain, charterSlot, isVoted } from "./charter/chain.ts";
+import { type Charter, charterHash } from "./charter/charter.ts";
+import { CLOCK_TOLERANCE_MS, EARLIER_VOTES_ITERATIONS, EXCHANGE_MS, PAUSE_MS } from "./constants.ts";
+import type { FederationMessage } from "./messages.ts";
+import type { FederationOutput } from "./outputs.ts";
+import { type EarlierVote, EarlierVotes } from "./version/earlierVotes.ts";
+import { Patience } from "./version/patience.ts";
+import {
+	checkProposal,
+	leadersOf,
+	type Proposal,
+	restoredProposal,
+	type Verified,
+} from "./version/proposal.ts";
+import { encodeWriteAhead, type FederationWriteAhead, versionOf } from "./writeAhead.ts";
 
 export type Out = EffectCollector<FederationMessage, never, FederationOutput, Uint8Array>;
 

@@ -7,9 +7,9 @@
  * the graph keeps the nodes that its outputs need.
  */
 import { sizeOf } from "../../shapes.ts";
-import { GraphEmitter } from "../graphEmitter.ts";
 import { BLOCKED_DOMAIN, type OnnxAttributes } from "../onnxProtobuf.ts";
 import type { Convolution, ImageSize, KernelGradients } from "../operations.ts";
+import { GraphEmitter } from "./graphEmitter.ts";
 import type { PixelRows } from "./poolingByRows.ts";
 
 /** Operators that treat each value by itself, in whatever layout. The rules give them images of one shape, or scalars. */

@@ -1,13 +1,6 @@
 /** The tensor operations as ONNX nodes: what a program computes becomes a graph to compile. */
-import type { ActivationFunction } from "../layers.ts";
-import { averageShares, type Windows } from "../shapes.ts";
-import {
-	maxPoolByRows,
-	type PixelRows,
-	poolsByRows,
-	type RowOperations,
-	transposedPlanes,
-} from "./images/poolingByRows.ts";
+import type { ActivationFunction } from "../../layers.ts";
+import { averageShares, type Windows } from "../../shapes.ts";
 import {
 	floatTensor,
 	integerTensor,
@@ -17,8 +10,15 @@ import {
 	type OnnxValue,
 	onnxNode,
 	RUNTIME_DOMAIN,
-} from "./onnxProtobuf.ts";
-import type { Convolution, ImageSize, Pooled } from "./operations.ts";
+} from "../onnxProtobuf.ts";
+import type { Convolution, ImageSize, Pooled } from "../operations.ts";
+import {
+	maxPoolByRows,
+	type PixelRows,
+	poolsByRows,
+	type RowOperations,
+	transposedPlanes,
+} from "./poolingByRows.ts";
 
 const MAX_FLOAT32 = 3.4028234663852886e38;
 const ACTIVATIONS: Readonly<Record<ActivationFunction, string>> = {

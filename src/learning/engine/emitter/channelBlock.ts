@@ -2,11 +2,11 @@
 import { Tensor } from "onnxruntime-node";
 import type { LayerOf } from "../../layers.ts";
 import { sizeOf } from "../../shapes.ts";
-import { GraphEmitter } from "../graphEmitter.ts";
 import { encodeOnnxModel } from "../onnxProtobuf.ts";
 import { createSession } from "../onnxSession.ts";
 import { conv2d } from "../rules/convolution.ts";
 import { BlockedEmitter } from "./blockedEmitter.ts";
+import { GraphEmitter } from "./graphEmitter.ts";
 
 /** Up to AVX2, and with AVX-512. */
 const BLOCKS = [8, 16];
