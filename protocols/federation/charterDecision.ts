@@ -13,12 +13,10 @@ import {
 	restoredState,
 	type SignedStatement,
 } from "../decision/index.ts";
-import type { EffectCollector } from "../effects.ts";
 import { type ChainLink, type CharterChain, charterSlot, isVoted } from "./charter/chain.ts";
 import { type Charter, charterHash } from "./charter/charter.ts";
 import { CLOCK_TOLERANCE_MS, EARLIER_VOTES_ITERATIONS, EXCHANGE_MS, PAUSE_MS } from "./constants.ts";
-import type { FederationMessage } from "./messages.ts";
-import type { FederationOutput } from "./outputs.ts";
+import type { Out } from "./outputs.ts";
 import { type EarlierVote, EarlierVotes } from "./version/earlierVotes.ts";
 import { Patience } from "./version/patience.ts";
 import {
@@ -30,7 +28,6 @@ import {
 } from "./version/proposal.ts";
 import { encodeWriteAhead, type FederationWriteAhead, versionOf } from "./writeAhead.ts";
 
-export type Out = EffectCollector<FederationMessage, never, FederationOutput, Uint8Array>;
 
 export interface CharterDecisionOptions {
 	readonly self: SigningKey;

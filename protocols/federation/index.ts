@@ -13,7 +13,6 @@
  * ```
  */
 
-export type { PendingRequest } from "./approval/pendingRequests.ts";
 export {
 	type ChainLink,
 	CharterChain,
@@ -40,4 +39,4 @@ export { rulesSchema } from "./charter/rules.ts";
 export { formatTicket, issueTicket, parseTicket, type Ticket, verifyTicket } from "./charter/ticket.ts";
 export { Membership } from "./membership.ts";
 export { decodeFederationMessage, encodeFederationMessage, type FederationMessage } from "./messages.ts";
-export type { FederationOutput } from "./outputs.ts";
+export type { FederationOutput, PendingRequest } from "./outputs.ts";

@@ -1,7 +1,20 @@
 /** What the membership machine tells its node, and what it asks of the organization's policy. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import type { PendingRequest } from "./approval/pendingRequests.ts";
+import type { EffectCollector } from "../effects.ts";
+import type { ChangeRequest } from "./charter/changeRequest.ts";
+import type { FederationMessage } from "./messages.ts";
 import type { CharterChain, ForkProof } from "./charter/chain.ts";
+
+/** A waiting request as people see it. */
+export interface PendingRequest {
+	readonly requestId: string;
+	readonly request: ChangeRequest;
+	/** Current members that approved. */
+	readonly approvals: readonly PeerId[];
+	readonly rejections: readonly PeerId[];
+	/** Approvals that let it be proposed; 0 for leaving. */
+	readonly approvalsNeeded: number;
+}
 
 export type FederationOutput =
 	/** The chain grew (or was received whole by a new member): keep it. */
@@ -16,3 +29,6 @@ export type FederationOutput =
 	| { readonly kind: "left"; readonly version: number; readonly expelledFor?: string | undefined }
 	/** Two certified versions at one height: raise the alarm, stop trusting either. */
 	| { readonly kind: "fork"; readonly proof: ForkProof };
+
+/** Collects the effects of one step of the membership machine. */
+export type Out = EffectCollector<FederationMessage, never, FederationOutput, Uint8Array>;

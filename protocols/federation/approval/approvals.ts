@@ -14,8 +14,8 @@ import {
 } from "../charter/changeRequest.ts";
 import { memberOf } from "../charter/charter.ts";
 import { type Ticket, verifyTicket } from "../charter/ticket.ts";
-import type { Out } from "../charterDecision.ts";
 import { blame } from "../faults.ts";
+import type { Out } from "../outputs.ts";
 import type { Proposal } from "../version/proposal.ts";
 import { encodeWriteAhead, type FederationWriteAhead } from "../writeAhead.ts";
 import { Gathering } from "./gathering.ts";

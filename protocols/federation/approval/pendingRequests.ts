@@ -8,19 +8,9 @@ import { type ChangeRequest, requestIdOf, type Verdict, verifyVerdict } from "..
 import { MAX_CHANGES } from "../charter/charter.ts";
 import { type Ticket, ticketKey } from "../charter/ticket.ts";
 import { JOIN_PLACES, MAX_JOINS_PER_TICKET, MAX_MOTIONS, MIN_JOIN_PLACES } from "../constants.ts";
+import type { PendingRequest } from "../outputs.ts";
 import type { Verified } from "../version/proposal.ts";
 import { RequestPace } from "./requestPace.ts";
-
-/** A waiting request as people see it. */
-export interface PendingRequest {
-	readonly requestId: string;
-	readonly request: ChangeRequest;
-	/** Current members that approved. */
-	readonly approvals: readonly PeerId[];
-	readonly rejections: readonly PeerId[];
-	/** Approvals that let it be proposed; 0 for leaving. */
-	readonly approvalsNeeded: number;
-}
 
 /**
  * Every member has places of its own, for its requests and for those by its invitations. So whoever
