@@ -1,16 +1,15 @@
 /**
- * The contract of every peer-to-peer protocol: a sans-IO state machine.
+ * The interface of every peer-to-peer protocol: a sans-IO state machine.
  *
- * A machine owns its state and nothing else. It is stepped by four kinds of input and
- * answers each with {@link Effects}; it holds no socket, clock or global randomness.
- * `node/network` drives it over libp2p, `testnet/simulate` over a simulated network, a
- * test steps it by hand.
+ * A machine responds to four kinds of input with {@link Effects}. It has no socket, clock or global
+ * randomness, so the same code runs over libp2p, in `testnet/simulate` and in unit tests.
  *
- * The driver's promises: effects of one step are carried out in the order persist, send,
- * setTimer, work; a `persist` record is durable before any `send` of the same step
- * leaves (a crash between the two may repeat a message, never contradict one); `receive`
- * gets a message whose bytes have been size-checked and decoded by the protocol's own
- * schema, and whose `from` is the authenticated peer id of the link.
+ * The driver guarantees that:
+ * - the effects of a step run in the order persist, send, setTimer, work;
+ * - a `persist` record is durable before any `send` of the same step, so a crash may repeat a message but
+ *   never contradict one;
+ * - `receive` only gets messages that passed the size check and the protocol's schema, and `from` is the
+ *   authenticated peer id of the link.
  */
 import type { ByteParts } from "../crypto/encoding/byteParts.ts";
 import type { PeerId } from "../crypto/primitives/identity.ts";

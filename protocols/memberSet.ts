@@ -1,4 +1,4 @@
-/** Subsets of a cohort as one bit a member, in the cohort's own order: what messages say instead of lists. */
+/** Encodes subsets of a cohort as bitmaps, with one bit per member in the cohort's order. */
 import type { PeerId } from "../crypto/primitives/identity.ts";
 
 /** Bit i, counted from the low end of byte i / 8, says whether `cohort[i]` belongs. @param cohort distinct */

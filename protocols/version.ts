@@ -1,9 +1,9 @@
 /**
- * Version of what members say to one another: the messages of every protocol here, what is signed and
- * hashed in them, and how their sums are made.
+ * The version of the peer-to-peer protocols. It covers all messages, signed and hashed content, and how sums
+ * are computed.
  *
- * Raise it by one with a change that a node of the last release would misread or refuse; once between two
- * releases is enough. Nodes of different versions form no link, and the logs, `althing doctor`, `althing peers`
- * and `althing job show` of both say who must upgrade, and to what. They name the package's version, so raise that too.
+ * Increment it, at most once between releases, for any change that the last release would misread or refuse.
+ * Nodes with different versions do not link. Their logs, `althing doctor`, `althing peers` and `althing job
+ * show` report which side must upgrade and to which package version, so raise the package version too.
  */
 export const PROTOCOL_VERSION = 4;

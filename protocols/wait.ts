@@ -1,4 +1,4 @@
-/** What a machine waits for, for people who ask. Reading it changes nothing, and nothing is decided by it. */
+/** Describes what a state machine is waiting for. This is diagnostic only and never affects a protocol. */
 import type { PeerId } from "./contract.ts";
 
 export const STEPS = [

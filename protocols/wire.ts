@@ -1,4 +1,4 @@
-/** What every protocol's messages are built of and read with: canonical CBOR checked against a schema. */
+/** Shared schemas and decoding for protocol messages, which are canonical CBOR. */
 import { z } from "zod";
 import { decodeCanonical } from "../crypto/encoding/cbor.ts";
 import type { ByteStrings } from "../crypto/encoding/cborReader.ts";
@@ -49,5 +49,7 @@ export function decodeMessageOf<T>(
 	const parsed = schema.safeParse(value);
 	if (parsed.success) return parsed.data;
 	const issue = parsed.error.issues[0];
-	return refuse(`is malformed at ${issue?.path.join(".") || "its top"}: ${issue?.message ?? "unknown"}`);
+	return refuse(
+		`is malformed at ${issue?.path.join(".") || "the top level"}: ${issue?.message ?? "unknown"}`,
+	);
 }

@@ -1,11 +1,11 @@
 /**
- * A copy of what a node knows, for the day its disk is lost: `restore.ts` makes a new node of it.
+ * Backs up a node's data directory. `restore.ts` creates a new node from the backup.
  *
- * It is taken from the files alone, whether the node runs or not, and needs no passphrase: keys and
- * records stay sealed as they are. The copy is no data directory, so that nobody starts a node on it by
- * accident: it would have forgotten whatever was promised since.
+ * A backup only copies files, so it works while the node is running and needs no passphrase: keys and records
+ * stay encrypted. Its layout deliberately differs from a data directory. A node started on an old copy would
+ * have forgotten its later write-ahead records and could contradict them.
  *
- *     backup.json   when, and by which release
+ *     backup.json   time and release
  *     node.yaml
  *     sealed/       keystore, journal, journal.archive, version.json, blobs/
  */
@@ -43,7 +43,7 @@ export async function backUp(dataDirectory: string, to: string, nowMs = Date.now
 	if (await exists(directory)) {
 		throw new AlthingError(
 			"backup.exists",
-			`${directory} exists already and is not replaced. Give each backup a directory of its own, for instance with its date.`,
+			`${directory} already exists and will not be overwritten. Use a new directory for each backup, for example one named after the date.`,
 			{ directory },
 		);
 	}
@@ -51,14 +51,14 @@ export async function backUp(dataDirectory: string, to: string, nowMs = Date.now
 	if (!(await exists(join(store, "journal"))) || !(await exists(join(dataDirectory, KEYSTORE_FILE)))) {
 		throw new AlthingError(
 			"backup.nothing_there",
-			`There is nothing to back up in ${dataDirectory}: no node has run there. Name its directory with --data-dir.`,
+			`There is nothing to back up in ${dataDirectory}: no node has run there. Specify the node's directory with --data-dir.`,
 			{ directory: dataDirectory },
 		);
 	}
 	if (await exists(join(store, "migrated"))) {
 		throw new AlthingError(
 			"backup.unfinished_upgrade",
-			`The store in ${store} is in the middle of an upgrade. Start the node, which ends it, and back up then.`,
+			`The store in ${store} is in the middle of an upgrade. Start the node to finish the upgrade, then back up again.`,
 			{ directory: store },
 		);
 	}
@@ -100,7 +100,7 @@ async function copyJournal(store: string, to: string): Promise<void> {
 	}
 	throw new AlthingError(
 		"backup.too_busy",
-		"The node writes faster than its records can be copied. Back up at a quieter time, or stop it first.",
+		"The node is writing faster than its journal can be copied. Back up when it is less busy, or stop it first.",
 	);
 }
 

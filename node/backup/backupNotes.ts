@@ -1,6 +1,7 @@
 /**
- * How the audit log learns of a backup, which is made without the store's key: an empty file is left in the data
- * directory. Its name says all, since the node may not read what another user wrote.
+ * Reports backups to the audit log. A backup runs without the store key, so it leaves an empty marker file in
+ * the data directory. The file name carries all the information, because the node may be unable to read a
+ * file that another user wrote.
  */
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,10 +1,9 @@
 /**
- * Makes a new node of a backup.
+ * Creates a new node from a backup.
  *
- * Between the backup and the loss of its disk the old node has gone on: it voted, and spent budgets. None of
- * that is known any more, so the new node cannot go on where the old one was. It gets an identity of its own,
- * which has promised nothing and joins the federation anew; and its accounts know what was spent until the
- * backup and are frozen, until a person has said how much is left.
+ * The old node may have voted and spent privacy budget after the backup was taken, so the new node cannot
+ * take its place. It gets a new identity and must join the federation again. Its budget accounts show the
+ * spending up to the backup and stay frozen until an operator has confirmed what remains.
  */
 import { copyFile, mkdir, readdir, readFile, rename, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
@@ -72,7 +71,7 @@ export async function restore(options: {
 	if ((await namesIn(dataDirectory)).length > 0) {
 		throw new AlthingError(
 			"backup.not_empty",
-			`${dataDirectory} is not empty, and nothing in it is replaced. Name a new directory with --data-dir, or move this one aside.`,
+			`${dataDirectory} is not empty and will not be overwritten. Specify a new directory with --data-dir, or move this one aside.`,
 			{ directory: dataDirectory },
 		);
 	}
@@ -181,7 +180,7 @@ async function readManifest(backup: string): Promise<z.infer<typeof manifestSche
 	} catch (cause) {
 		throw new AlthingError(
 			"backup.none",
-			`${backup} is no backup that this release can read: it has no ${BACKUP_FILE} of \`althing backup\`.`,
+			`${backup} is not a backup that this release can read: it has no valid ${BACKUP_FILE} from \`althing backup\`.`,
 			{ directory: backup },
 			{ cause },
 		);

@@ -1,4 +1,4 @@
-/** What the audit log says of the charter and of the federation's key. */
+/** Audit log entries for changes to the charter and to the federation's threshold key. */
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { publicKey } from "../../crypto/threshold/keyset.ts";
 import { type Charter, charterHashText } from "../../protocols/federation/index.ts";

@@ -1,4 +1,4 @@
-/** What a request to change the charter's rules would change: people approve that, not a whole document. */
+/** Diffs two sets of charter rules, so that members approve the change rather than a whole document. */
 
 /** @returns one line for each rule, by its path, e.g. `thresholdKey.threshold: 4 instead of 3` */
 export function changedRules(before: object, after: object): string[] {

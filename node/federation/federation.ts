@@ -1,6 +1,6 @@
 /**
- * This node's federation: its charter chain, the membership protocol, and the network that
- * exists only inside a federation (its id is part of every handshake).
+ * Runs this node's membership in its federation: the charter chain, the membership protocol and the network.
+ * The network exists only within a federation, because the federation id is part of every handshake.
  */
 
 import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
@@ -177,7 +177,7 @@ export class Federation implements FederationService {
 			const issue = rules.error.issues[0];
 			throw new AlthingError(
 				"federation.bad_rules",
-				`the charter's rules are not valid at ${issue?.path.join(".") || "their top"}: ${issue?.message}`,
+				`the charter's rules are not valid at ${issue?.path.join(".") || "the top level"}: ${issue?.message}`,
 			);
 		}
 		const chain = CharterChain.found(this.#options.self, {
@@ -264,8 +264,8 @@ export class Federation implements FederationService {
 			throw new AlthingError(
 				"federation.none",
 				this.#network === undefined
-					? "this node belongs to no federation; `althing federation create` founds one, `althing federation join` asks to be admitted"
-					: "this node has asked to join a federation and waits for its members' approval",
+					? "this node belongs to no federation. Create one with `althing federation create`, or ask to join one with `althing federation join`"
+					: "this node has asked to join a federation and is waiting for its members' approval",
 			);
 		}
 		const { head } = chain;
@@ -352,8 +352,8 @@ export class Federation implements FederationService {
 				found !== undefined
 					? `several requests begin with ${requestId}; give more of the id`
 					: decided !== undefined
-						? `request ${requestId} has taken effect already, with charter version ${decided.charter.version}`
-						: `no request ${requestId} is waiting here`;
+						? `request ${requestId} already took effect in charter version ${decided.charter.version}`
+						: `no request ${requestId} is pending on this node`;
 			throw new AlthingError(
 				"federation.request_not_found",
 				decided !== undefined && found === undefined
@@ -538,7 +538,7 @@ export class Federation implements FederationService {
 		try {
 			message = decodeFederationMessage(body);
 		} catch (error) {
-			log.warn({ peer: from, err: error }, "a federation message was dropped");
+			log.warn({ peer: from, err: error }, "dropped a malformed federation message");
 			this.#network?.reportFault(from, "federation.malformed");
 			return;
 		}
@@ -598,7 +598,7 @@ export class Federation implements FederationService {
 				});
 				log.fatal(
 					{ version: output.proof.version, suspects: output.proof.suspects },
-					"two certified charters at one height: trust neither",
+					"charter fork: two different charters are certified for one version; trust neither",
 				);
 				return;
 		}
@@ -642,7 +642,7 @@ export class Federation implements FederationService {
 		const issue = parsed.error.issues[0];
 		throw new AlthingError(
 			"federation.bad_declaration",
-			`the declaration is not valid at ${issue?.path.join(".") || "its top"}: ${issue?.message}`,
+			`the declaration is not valid at ${issue?.path.join(".") || "the top level"}: ${issue?.message}`,
 		);
 	}
 
@@ -650,7 +650,7 @@ export class Federation implements FederationService {
 		if (this.#chain === undefined && this.#network === undefined) return;
 		throw new AlthingError(
 			"federation.already_member",
-			"this data directory belongs to a federation already (or has asked to); use another data directory for another federation",
+			"this data directory already belongs to a federation or has asked to join one. Use a separate data directory for each federation",
 		);
 	}
 
@@ -663,7 +663,7 @@ export class Federation implements FederationService {
 	#requireMember(): Membership {
 		this.#requireChain();
 		if (!this.#isMember || this.#machine === undefined) {
-			throw new AlthingError("federation.not_member", "this node is not a member of its federation any more");
+			throw new AlthingError("federation.not_member", "this node is no longer a member of its federation");
 		}
 		return this.#machine;
 	}

@@ -1,4 +1,4 @@
-/** How far the other members' clocks are from this one: a clock that is wrong by itself cannot tell. */
+/** Measures clock skew against the other members. */
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Network } from "../network/port.ts";

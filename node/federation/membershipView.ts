@@ -1,4 +1,4 @@
-/** Who is what to this node's network: members of the charter, holders of an open invitation, strangers. */
+/** Classifies peers for the network layer as charter members, invited candidates or strangers. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { peersOf, ticketKey } from "../../protocols/federation/charter/ticket.ts";
 import { type CharterChain, memberOf, type Ticket } from "../../protocols/federation/index.ts";

@@ -1,4 +1,4 @@
-/** Privacy budgets with the names that people use: of organizations, of access tokens, of jobs. */
+/** Adds the names of organizations, access tokens and jobs to privacy budget views. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { CallContext } from "../api/call.ts";
 import type { Budget, BudgetAccount, BudgetReport, BudgetReportQuery } from "../api/data/budget.ts";
@@ -97,8 +97,8 @@ export class NamedBudgets extends BudgetOffice {
 		if (isToken && peer === undefined) return name;
 		const why =
 			peer === undefined
-				? `nobody is called "${name}": no member of the federation, and no access token of this node`
-				: `"${name}" is the name of several; give the peer id`;
+				? `"${name}" is neither a member of the federation nor an access token of this node`
+				: `"${name}" is the name of several members or tokens; use the peer id`;
 		throw new AlthingError(
 			"budget.analyst_not_found",
 			`${why}. \`althing peers\` and \`althing token ls\` list them.`,

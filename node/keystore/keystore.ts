@@ -1,6 +1,5 @@
 /**
- * The node's two secrets, sealed under a passphrase in one file: the identity seed (who the
- * node is) and the store's master key (what everything at rest is sealed under).
+ * The keystore: one passphrase-encrypted file that holds the node's identity seed and the store's master key.
  *
  *     const keystore = await createKeystore({ directory, passphrase });
  *     keystore.identitySeed, keystore.storeKey, keystore.peer
@@ -58,7 +57,7 @@ export async function createKeystore(options: {
 	if (await exists(path)) {
 		throw new AlthingError(
 			"keystore.exists",
-			`There is a keystore in ${options.directory} already; it is not replaced, because the node's identity would be lost. Choose another data directory, or move it away by hand.`,
+			`${options.directory} already contains a keystore. Replacing it would destroy the node's identity. Choose another data directory, or move the keystore away.`,
 			{ file: path },
 		);
 	}
@@ -83,8 +82,8 @@ export async function openKeystore(options: { directory: string; passphrase: str
 	} catch (cause) {
 		if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw unreadable(path, cause);
 		const remedy = (await hasRunBefore(options.directory))
-			? 'This node has run before: put back the copy that was kept of it. Without one the organization\'s identity is lost; go on as "After losing a disk" in docs/operations.md says.'
-			: `Make one with: althing init --data-dir ${options.directory}`;
+			? 'This node has run before, so put back your copy of the keystore. Without a copy, the organization\'s identity is lost: follow "Restore after losing a disk" in docs/how-to/backup-and-upgrade.md.'
+			: `Create one with: althing init --data-dir ${options.directory}`;
 		throw new AlthingError(
 			"keystore.missing",
 			`There is no keystore in ${options.directory}. ${remedy}`,
@@ -104,7 +103,7 @@ export async function openKeystore(options: { directory: string; passphrase: str
 		// The cause is left out: a decoding error may quote what it failed to decode.
 		throw new AlthingError(
 			"keystore.corrupt",
-			`The keystore ${path} opens, but its content is not known to this release. Restore it from a backup or use the release that wrote it.`,
+			`The keystore ${path} was decrypted, but this release does not recognize its contents. Restore it from a backup or use the release that wrote it.`,
 			{ file: path },
 		);
 	} finally {
@@ -149,7 +148,7 @@ async function writeWhole(directory: string, sealed: Uint8Array): Promise<void> 
 		await unlink(temporary).catch(() => undefined);
 		throw new AlthingError(
 			"keystore.write_failed",
-			`Writing the keystore in ${directory} failed: ${cause instanceof Error ? cause.message : cause}. What was there is unchanged.`,
+			`Writing the keystore in ${directory} failed: ${cause instanceof Error ? cause.message : cause}. The existing files are unchanged.`,
 			{ directory },
 			{ cause },
 		);

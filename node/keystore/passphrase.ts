@@ -1,6 +1,6 @@
 /**
- * Where the passphrase comes from, in this order: a file named by the caller, the
- * environment variable ALTHING_PASSPHRASE, a prompt on a terminal.
+ * Reads the keystore passphrase from a file, the ALTHING_PASSPHRASE environment variable or a terminal
+ * prompt, in that order of precedence.
  */
 import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
@@ -43,7 +43,7 @@ export async function readPassphrase(
 	if (!terminal.input.isTTY) {
 		throw new AlthingError(
 			"keystore.no_passphrase",
-			`No passphrase: give --passphrase-file FILE, set ${PASSPHRASE_VARIABLE}, or run on a terminal.`,
+			`No passphrase: pass --passphrase-file FILE, set ${PASSPHRASE_VARIABLE}, or run in a terminal.`,
 		);
 	}
 	const first = notEmpty(await ask("Passphrase: ", terminal), "The passphrase");

@@ -1,3 +1,4 @@
+/** Ownership and permission checks for files that hold secrets. */
 import type { Stats } from "node:fs";
 import { stat } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";
@@ -17,7 +18,7 @@ export async function refuseOpenToOthers(path: string): Promise<void> {
 	if ((mode & 0o077) !== 0) {
 		throw new AlthingError(
 			"keystore.permissions",
-			`${path} has mode ${octal(mode)}, so other users can reach it. Run: chmod ${octal(expected)} ${path}`,
+			`${path} has mode ${octal(mode)}, so other users can access it. Run: chmod ${octal(expected)} ${path}`,
 			{ path, mode: octal(mode), expected: octal(expected) },
 		);
 	}
@@ -25,7 +26,7 @@ export async function refuseOpenToOthers(path: string): Promise<void> {
 	if (user !== undefined && user !== 0 && found.uid !== user) {
 		throw new AlthingError(
 			"keystore.permissions",
-			`${path} belongs to user ${found.uid}, not to user ${user} who runs this. Run as its owner, or chown it.`,
+			`${path} belongs to user ${found.uid}, but this process runs as user ${user}. Run as its owner, or chown it.`,
 			{ path, owner: found.uid, user },
 		);
 	}

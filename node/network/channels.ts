@@ -1,3 +1,4 @@
+/** Name validation, size checks and handler lookup, shared by both implementations of the network port. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { type AnnouncementHandler, MAX_MESSAGE_BYTES, type Packet, type RequestHandler } from "./port.ts";
@@ -36,7 +37,7 @@ export function checkPacket(packet: Packet, maxBlobBytes: number): void {
 export function tooLarge(what: string, sizeBytes: number, limitBytes: number): AlthingError {
 	return new AlthingError(
 		"network.too_large",
-		`A ${what} of ${sizeBytes} bytes is above the limit of ${limitBytes} bytes; send less, or raise the limit on both sides.`,
+		`A ${what} of ${sizeBytes} bytes exceeds the limit of ${limitBytes} bytes. Send less, or raise the limit on both nodes.`,
 		{ sizeBytes, limitBytes },
 	);
 }

@@ -1,3 +1,4 @@
+/** Explains why the operating system refused a listen address. */
 import { networkInterfaces } from "node:os";
 
 /**
@@ -10,7 +11,7 @@ export function whyNotListening(code: string | undefined): string | undefined {
 			// Link-local addresses are of no use without their interface.
 			addresses.map(({ address }) => address).filter((address) => !address.startsWith("fe80:")),
 		);
-		return `this machine does not have that address. Listen on one that it has (${own.join(", ")}), or on 0.0.0.0 for all; an address that only others see, such as a router's, belongs under network.announce`;
+		return `this machine does not have that address. Listen on one of its addresses (${own.join(", ")}), or on 0.0.0.0 for all of them. Put an external address, such as a router's, under network.announce`;
 	}
 	if (code === "EACCES")
 		return "this user may not listen there. Choose a port above 1023, or grant the service the privilege";

@@ -1,10 +1,9 @@
 /**
- * The one narrow door between Althing's protocols and the network.
+ * The interface between Althing's protocols and the network.
  *
- * Two implementations, libp2p (`node/network/libp2p`) and simulated
- * (`testnet/simulate/network.ts`), are held to one contract suite
- * (`test/node/network/contract.ts`). Protocol code sees only this port, a clock and a
- * source of randomness; the network never learns what a message means.
+ * It has a libp2p implementation (`node/network/libp2p`) and a simulated one (`testnet/simulate/network.ts`).
+ * Both pass the contract tests in `test/node/network/contract.ts`. The network treats message bodies as
+ * opaque bytes.
  */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 

@@ -1,4 +1,4 @@
-/** Who must upgrade before two nodes can work together, in the same words wherever an operator looks. */
+/** Upgrade advice for incompatible protocol versions, shared by the log and all commands. */
 import type { UpgradeNeeded } from "./port.ts";
 
 /**

@@ -1,7 +1,7 @@
 /**
- * Large byte strings by hash: one sealed file each, written to a temporary name, synced and
- * renamed, so that a blob is there whole or not at all. The file name is the SHA-256 of the
- * content and tells whoever reads the disk that a known content is present.
+ * Content-addressed storage for large byte strings. Each blob is one encrypted file, written atomically. The
+ * file name is the SHA-256 of the plaintext, so anyone who can read the disk can test whether known content
+ * is present.
  */
 import { constants, existsSync, statSync } from "node:fs";
 import { type FileHandle, mkdir, open as openFile, readdir, rename, unlink } from "node:fs/promises";

@@ -1,3 +1,4 @@
+/** Typed key-value collections on top of the journal and the index. */
 import type { z } from "zod";
 import type { Encodable } from "../../crypto/encoding/cbor.ts";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";

@@ -1,3 +1,4 @@
+/** The error for a store that has lost write-ahead records. */
 import { AlthingError } from "../../crypto/error.ts";
 
 /**
@@ -12,7 +13,7 @@ export function corruptStore(
 ): AlthingError {
 	return new AlthingError(
 		"store.corrupt",
-		`${what} Promises to other members are in it: delete nothing and put no older copy in its place, but move the data directory aside, check the disk, and follow "After losing a disk" in docs/operations.md.`,
+		`${what} The store holds this node's write-ahead records. Do not delete anything or substitute an older copy. Move the data directory aside, check the disk, and follow "Restore after losing a disk" in docs/how-to/backup-and-upgrade.md.`,
 		facts,
 		options,
 	);

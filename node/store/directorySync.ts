@@ -1,3 +1,4 @@
+/** Directory fsync. */
 import { closeSync, fsync, openSync } from "node:fs";
 import { promisify } from "node:util";
 

@@ -1,4 +1,4 @@
-/** The level database: sealed values by collection and key, behind the journal. */
+/** The LevelDB index of the journal: encrypted values by collection and key. */
 import { Level } from "level";
 import { AlthingError } from "../../crypto/error.ts";
 import { openValue, sealValue, type Versioned } from "./encryptedValue.ts";
@@ -186,11 +186,11 @@ export class SealedIndex {
 			locked: ["store.locked", `Another process has the store ${directory} open. Stop it first.`] as const,
 			disk: [
 				"store.unreadable",
-				`Cannot use the store's index ${directory}: ${reason}. Mend the disk, its free space or its permissions, then start the node again.`,
+				`Cannot use the store's index ${directory}: ${reason}. Check the disk, its free space and its permissions, then restart the node.`,
 			] as const,
 			damaged: [
 				"store.damaged_index",
-				`The store's index ${directory} is damaged: ${reason}. Start the node again: it makes a new one from the journal.`,
+				`The store's index ${directory} is damaged: ${reason}. Restart the node to rebuild it from the journal.`,
 			] as const,
 		}[kind];
 		return new AlthingError(code, message, { directory }, { cause });
@@ -226,7 +226,7 @@ export class SealedIndex {
 		} catch (cause) {
 			throw new AlthingError(
 				"store.index_failed",
-				`Writing the store's index failed: ${cause instanceof Error ? cause.message : cause}. The node must stop and start again; what was acknowledged is safe in the journal.`,
+				`Writing the store's index failed: ${cause instanceof Error ? cause.message : cause}. The node must be restarted. All acknowledged writes are safe in the journal.`,
 				{},
 				{ cause },
 			);
@@ -240,9 +240,13 @@ function utf8(text: string): Bytes {
 
 function levelKey(collection: string, name: string): string {
 	if (name.length === 0 || name.length > 512 || name.includes(SEPARATOR)) {
-		throw new AlthingError("store.bad_record", `A key in ${collection} has 1 to 512 characters and no NUL.`, {
-			collection,
-		});
+		throw new AlthingError(
+			"store.bad_record",
+			`A key in ${collection} must have 1 to 512 characters and no NUL.`,
+			{
+				collection,
+			},
+		);
 	}
 	return collection + SEPARATOR + name;
 }

@@ -1,8 +1,8 @@
 /**
- * One stored value: canonical CBOR, sealed by AES-256-GCM with its collection and key as
- * associated data, so that a value moved to another key does not open.
+ * Encrypts one stored value with AES-256-GCM. The collection and key are associated data, so a value that is
+ * moved to another key fails to decrypt.
  *
- *     nonce 12 | ciphertext of CBOR { sequence, value } and tag
+ *     nonce 12 | ciphertext of canonical CBOR { sequence, value } and tag
  */
 import type { z } from "zod";
 import { decodeCanonical, type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
@@ -56,7 +56,7 @@ export function parseValue<T>(schema: z.ZodType<T>, collection: string, name: st
 function corruptRecord(collection: string, name: string, what: string, cause: unknown): AlthingError {
 	return new AlthingError(
 		"store.corrupt_record",
-		`The record ${name} in ${collection} cannot be used: ${what}. Restore the data directory from a backup, or delete this record if it can be made again.`,
+		`The record ${name} in ${collection} cannot be used: ${what}. Restore the data directory from a backup, or delete this record if it can be recreated.`,
 		{ collection, record: name },
 		{ cause },
 	);

@@ -1,4 +1,4 @@
-/** Files that are whole or not there, and reads and writes of all that was asked for. */
+/** Atomic file creation, durable writes, and reads and writes that handle short counts. */
 import { constants } from "node:fs";
 import { type FileHandle, open, rename } from "node:fs/promises";
 import { dirname } from "node:path";

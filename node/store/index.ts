@@ -1,4 +1,4 @@
-/** The store's public face: `openStore` for the node, `openJournal` for a journal alone. */
+/** The store's public interface: `openStore` for a node, and `openJournal` for a standalone journal. */
 export type { Blobs } from "./blobs.ts";
 export type { Collection, Durability } from "./collection.ts";
 export {

@@ -1,17 +1,17 @@
 /**
- * The append-only journal: the truth for promises (budget charges, votes, reveals,
- * certificates). What `append` resolved for is on the disk; what the journal cannot prove
- * whole it refuses to open.
+ * The append-only write-ahead journal, which is the source of truth for budget charges, votes, reveals and
+ * certificates. A record is durable once `append` resolves. The journal refuses to open if it fails its
+ * integrity checks.
  *
  *     const journal = await openJournal({ path, key });
  *     const sequence = await journal.append("vote", body);
  *     for await (const record of journal.replay("vote")) ...
  *
- * The newest records are in one file (journalFile.ts). When it has grown, they move to the
- * archive (journalArchive.ts): first they are added there, then a new, empty file takes the old
- * one's place. A crash in between leaves them in both, and the file's are the ones that count.
+ * The newest records are in one file (journalFile.ts). When it is full, they are appended to the archive
+ * (journalArchive.ts) and an empty file replaces it. A crash between the two steps leaves the records in both
+ * places, and the file's copy wins.
  *
- * One process writes a journal at a time (node/lifecycle/instanceLock.ts sees to that).
+ * Only one process may write a journal, which node/lifecycle/instanceLock.ts enforces.
  */
 
 import { toHex } from "../../crypto/encoding/cbor.ts";
@@ -486,14 +486,14 @@ async function openArchive(
 		return JournalArchive.create(archivePath(path), key);
 	await archive?.close();
 	const missing = archive === undefined ? archivePath(path) : path;
-	throw corruptStore(`${missing} is missing or empty, and records of this node were in it.`, {
+	throw corruptStore(`${missing} is missing or empty, but this node had stored records in it.`, {
 		file: missing,
 	});
 }
 
 function olderCopy(path: string, { lastSequence }: JournalFile, expected: number): AlthingError {
 	return corruptStore(
-		`${path} ends at record ${lastSequence}, but record ${expected} was written before: it was cut or replaced by an older copy.`,
+		`${path} ends at record ${lastSequence}, but record ${expected} was already written. The file was truncated or replaced by an older copy.`,
 		{ file: path, sequence: lastSequence, expected },
 	);
 }
@@ -501,7 +501,7 @@ function olderCopy(path: string, { lastSequence }: JournalFile, expected: number
 function writeFailure(path: string, cause: unknown): AlthingError {
 	return new AlthingError(
 		"store.journal_failed",
-		`Writing the journal ${path} failed: ${reason(cause)}. The node must stop, because it could no longer keep its promises. ` +
+		`Writing the journal ${path} failed: ${reason(cause)}. The node must stop, because it cannot persist its write-ahead records. ` +
 			"Free disk space or repair the disk, then start it again.",
 		{ file: path },
 		{ cause },

@@ -1,14 +1,14 @@
 /**
- * The journal's older records, many to a block: compressed together, since rounds say much the same, and
- * sealed. Blocks are added and never changed. A start reads none that its summary speaks for; audits read all.
+ * The journal's older records, in compressed and encrypted blocks. Blocks are only ever appended. Startup
+ * skips the blocks that the summary covers, whereas audits read all of them.
  *
  *     file header   magic 8 | file id 16
- *     block         sealed bytes u32 | records u32 | sequence of the first u64 | link before it 16
- *                   | CRC-32 of the 32 bytes before | nonce 12, ciphertext, tag 16
- *     in a block    of each record: flags u8 | kind bytes u8 | body bytes u32 | kind | body; compressed (zstd)
+ *     block         ciphertext bytes u32 | records u32 | first sequence u64 | previous link 16
+ *                   | CRC-32 of the preceding 32 bytes | nonce 12, ciphertext, tag 16
+ *     plaintext     zstd of each record's flags u8 | kind bytes u8 | body bytes u32 | kind | body
  *
- * A block's link is its tag. The next block, or the journal's newest records, name it: none can be
- * left out, changed, or put in another's place.
+ * A block's link is its authentication tag. The next block, or the active journal file, includes that link,
+ * so removing, changing or substituting a block is detected.
  */
 import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
@@ -102,7 +102,7 @@ export class JournalArchive {
 			return new JournalArchive(path, file, header.slice(8), key, size);
 		await file.close();
 		if (size <= FILE_HEADER_BYTES) return undefined;
-		throw corrupt(path, 0, "it is no archive: its first bytes are wrong");
+		throw corrupt(path, 0, "it does not start with an archive header");
 	}
 
 	/** A new one without a block. */
@@ -155,7 +155,11 @@ export class JournalArchive {
 			};
 		}
 		if (position.sequence === sequence && Buffer.compare(position.link, link) === 0) return position;
-		throw corrupt(this.path, position.offset, `the block that ends in record ${sequence} is another one`);
+		throw corrupt(
+			this.path,
+			position.offset,
+			`the block that ends at record ${sequence} is not the expected one`,
+		);
 	}
 
 	/** The records between two places, a block at a time. Throws `store.corrupt`. */
@@ -193,8 +197,7 @@ export class JournalArchive {
 			view.getUint32(32, true) === crc32(bytes.subarray(0, 32)) &&
 			firstSequence === sequence + 1 &&
 			Buffer.compare(bytes.subarray(16, 32), link) === 0;
-		if (!isSound)
-			throw corrupt(this.path, offset, "the header of the block there is damaged or another block's");
+		if (!isSound) throw corrupt(this.path, offset, "the block header is damaged or belongs to another block");
 		return { bytes, sealedBytes: view.getUint32(0, true), records: view.getUint32(4, true), firstSequence };
 	}
 
@@ -203,7 +206,7 @@ export class JournalArchive {
 		try {
 			plain = zstdDecompressSync(this.#keys.open(sealed, header.bytes.subarray(4, 32)));
 		} catch (cause) {
-			throw corrupt(this.path, offset, "the block there is not authentic", { cause });
+			throw corrupt(this.path, offset, "the block failed authentication", { cause });
 		}
 		const records: ArchivedRecord[] = [];
 		for (let at = 0; at < plain.length; ) {

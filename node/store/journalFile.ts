@@ -1,4 +1,4 @@
-/** The file of the journal's newest records: what is appended goes here, and is moved to the archive in time. */
+/** The active journal file, which receives appends until its records move to the archive. */
 import type { FileHandle } from "node:fs/promises";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { corruptStore } from "./corruption.ts";

@@ -1,4 +1,4 @@
-/** The keys of one journal file: one for the chain of checksums, one that seals what it holds. */
+/** The keys of one journal file: one for the HMAC chain and one for encryption. */
 import { createSecretKey, type KeyObject } from "node:crypto";
 import { open, seal } from "../../crypto/primitives/aead.ts";
 import { deriveKey } from "../../crypto/primitives/keyAgreement.ts";

@@ -1,4 +1,4 @@
-/** Reads the journal's newest records front to back, checking every link, and tells a torn tail from corruption. */
+/** Reads the active journal file, verifies the HMAC chain, and distinguishes a torn write from corruption. */
 import type { KeyObject } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import { equalBytes } from "../../crypto/encoding/cbor.ts";

@@ -1,14 +1,14 @@
 /**
- * What a start needs of the journal's archive, in one file, so that the archive itself need not be read:
- * the records that still count, and for kinds with a condenser (the privacy ledger's) one state in place of
- * their records.
+ * A snapshot of the journal's archive that lets the node start without reading the archive. It holds the
+ * records that are still needed and, for kinds with a condenser such as the privacy ledger, one state in
+ * place of their records.
  *
  *     summary   magic 8 | nonce 12 | ciphertext of the compressed content, tag 16
  *
- * It is sealed under a key of the store and the archive, and names the record and the link up to which it speaks.
- * One that is damaged, or another archive's, is not used: the archive then says all, as it does for audits.
- * Nor is one that other code wrote, which may have seen the same records in another way: so nobody has to
- * keep the states of condensers readable, and a mended accountant counts from the first charge on.
+ * The summary is encrypted under a key derived for this archive, and names the last record and link that it
+ * covers. The node ignores a summary that is damaged, belongs to another archive or was written by different
+ * code, and reads the archive instead. Condensed states therefore need no stable format, and a corrected
+ * accountant recomputes from the first charge.
  */
 import { readFile } from "node:fs/promises";
 import { Deserializer, Serializer } from "node:v8";

@@ -1,4 +1,4 @@
-/** What went wrong with a level database: whether another process has it, the disk refuses, or its files are damaged. */
+/** Classifies LevelDB errors as a held lock, a disk problem or damaged files. */
 export interface LevelFailure {
 	readonly kind: "locked" | "disk" | "damaged";
 	readonly reason: string;

@@ -1,13 +1,12 @@
 /**
- * Brings the sealed content of a store from one version to the next.
+ * Migrates a store from one format version to the next.
  *
- * A step gets every journal record and every value opened, and says what takes its place; that is sealed
- * again in a store beside the old one. Only when the new one is whole on the disk does it take the old one's
- * place. A step that fails, or a crash at any moment, leaves the old store or the new one and never a mixture,
- * so a step need not be repeatable.
+ * A migration maps every decrypted journal record and value into a new store next to the old one. The new
+ * store replaces the old one only when it is complete and durable. A failure or crash leaves one or the
+ * other, never a mixture, so migrations need not be idempotent.
  *
- *     migrating/   a new store being written: dropped at the next start
- *     migrated/    a whole one: its files are moved to their places, now or at the next start
+ *     migrating/   an incomplete new store, deleted at the next start
+ *     migrated/    a complete new store, moved into place now or at the next start
  */
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";

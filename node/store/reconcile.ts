@@ -1,4 +1,4 @@
-/** Brings the index in line with the journal, which also rebuilds it when it is new. */
+/** Reconciles the index with the journal, which also rebuilds an empty index. */
 import { z } from "zod";
 import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../crypto/error.ts";
@@ -29,7 +29,7 @@ export async function reconcileIndex(journal: Journal, index: SealedIndex): Prom
 	const head = index.journalHead;
 	if (head > journal.lastSequence) {
 		throw corruptStore(
-			`${journal.path} ends at record ${journal.lastSequence}, but record ${head} was written before: it was cut or replaced by an older copy.`,
+			`${journal.path} ends at record ${journal.lastSequence}, but record ${head} was already written. The file was truncated or replaced by an older copy.`,
 			{ file: journal.path, sequence: journal.lastSequence, expected: head },
 		);
 	}

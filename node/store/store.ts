@@ -1,15 +1,14 @@
 /**
- * The node's store: a journal that is the truth, a level database that indexes it, and
- * blobs by hash; everything sealed under keys derived from one master key.
+ * The node's store: a write-ahead journal, a LevelDB index of it, and content-addressed blobs, all encrypted
+ * under keys derived from one master key.
  *
  *     const store = await openStore({ directory, key });
  *     await store.jobs.put(job.id, job);
  *     await store.journal.append("vote", bytes);
  *     const hash = await store.blobs.put(parameters);
  *
- * A single flipped bit in level's write-ahead log can silently lose records it had synced,
- * so at every start the journal-backed collections are compared with the journal, as far as
- * no summary of it says that they were safe, and repaired from it.
+ * A single flipped bit in LevelDB's own log can silently lose synced records. At every start, changes that no
+ * summary covers are therefore compared with the journal and repaired from it.
  */
 import { mkdir, readdir, rename, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -306,7 +305,7 @@ class JournaledStore implements Store {
 			if (known.schema !== schema || known.durability !== durability) {
 				throw new AlthingError(
 					"store.collection_exists",
-					`The collection ${name} is defined already, differently.`,
+					`The collection ${name} is already defined with a different schema or durability.`,
 					{
 						collection: name,
 					},

@@ -1,7 +1,7 @@
 /**
- * Which version a store has. The journal says it, so that a migration and its mark are one change, and no
- * copied or missing file can mislead; journals without such a record are of version 1.
- * `version.json` repeats it in plain text for programs that cannot read the journal any more.
+ * The store's format version. It is recorded in the journal, so that a migration and its version change are
+ * atomic and a copied or missing file cannot misstate it. A journal without this record has version 1.
+ * `version.json` repeats the number in plaintext for releases that cannot read the journal.
  */
 import { open, readFile, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -58,7 +58,7 @@ export function refuseNewer(directory: string, found: number, supported: number)
 	if (found <= supported) return;
 	throw new AlthingError(
 		"store.newer_version",
-		`The store in ${directory} has version ${found}; this release knows versions up to ${supported}. Start it with the newer release that wrote it.`,
+		`The store in ${directory} has version ${found}, but this release supports versions up to ${supported}. Start it with the newer release that wrote it.`,
 		{ directory, found, supported },
 	);
 }

@@ -1,4 +1,7 @@
-/** One member's view of one proposed job, from proposal to a decided start, and of those who join later. */
+/**
+ * The job agreement state machine: one member's view of a job, from the proposal to a decided start and late
+ * joiners.
+ */
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { Characteristics } from "../../src/jobs/keys/selectionChoice.ts";
 import type { Effects, RandomBytes } from "../contract.ts";
@@ -251,7 +254,7 @@ export class JobAgreement {
 			out.fault({
 				peer: from,
 				code: "agreement.stranger",
-				message: `${from} is no other member under job ${this.jobId}'s charter`,
+				message: `${from} is not another member under job ${this.jobId}'s charter`,
 				proof: false,
 			});
 			return out.effects();

@@ -1,18 +1,17 @@
 /**
- * Agreement on a job: a signed specification is put before the federation, each member
- * accepts or refuses it by policy or by a person, and a quorum certifies who takes part.
+ * Job agreement. A member proposes a signed job specification, every member accepts or refuses it, and a
+ * quorum certifies the participants.
  *
- * Members commit to a nonce when they accept and reveal it once a quorum has accepted; the
- * hash of the participants' nonces is the beacon that ranks the first coordinators, so
- * neither the submitter nor any minority chooses them (a withheld reveal only excludes the
- * withholder). Who may propose the start is a plain ranking: it decides nothing else.
+ * The federation's threshold key provides the randomness beacon that ranks coordinators. Without a key, the
+ * beacon is the hash of nonces that members commit to when they accept and reveal once a quorum has accepted.
+ * A leader can bias that hash by choosing the participants. See README.md.
  *
  * @example
  * ```ts
  * const agreement = new JobAgreement({ self, proposal, electorate, minimumCohort, ... });
- * perform(agreement.start(now));                       // tells every member, asks our policy
+ * perform(agreement.start(now));                       // notifies every member
  * perform(agreement.respond(true, "by policy", now));  // on output { kind: "proposed" }
- * // on output { kind: "started", start }: create the TrainingJob
+ * on output { kind: "started", start }: create the TrainingJob
  * ```
  */
 export { type AgreementOutput, JobAgreement, type JobAgreementOptions } from "./agreement.ts";

@@ -1,4 +1,4 @@
-/** The decision on one generation of a job's start: the decision protocol, and the starts that its values stand for. */
+/** Runs BFT consensus on one generation of a job's start, and maps the decided hash to the start itself. */
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import { Decision, type DecisionMessage, type DecisionSink, Pace, restoredState } from "../decision/index.ts";
@@ -164,7 +164,7 @@ export class StartDecision {
 			out.fault({
 				peer: from,
 				code: "agreement.bad_start",
-				message: `${from} proposed a start of job ${start.jobId} that does not hold`,
+				message: `${from} proposed an invalid start for job ${start.jobId}`,
 				proof: false,
 			});
 			return;

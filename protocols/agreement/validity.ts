@@ -1,4 +1,7 @@
-/** When a job's start holds: it proves itself, whoever proposes it. */
+/**
+ * Validity rules for a job's start. A start carries its own proof, so validity does not depend on the
+ * proposer.
+ */
 import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";

@@ -1,4 +1,4 @@
-/** What a member writes durably about a proposed job before it says it. */
+/** Write-ahead records of the job agreement protocol. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";

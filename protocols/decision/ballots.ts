@@ -1,6 +1,7 @@
 /**
- * Votes of format 1, of releases until commit 03bc768, which are read for ever: a member had one ballot in each attempt
- * at a question, for good, and a quorum of equal ones certified its value. Nobody casts any more.
+ * Verifies legacy (format 1) ballots, which releases up to commit 03bc768 cast. A member had one irrevocable
+ * ballot per attempt, and a quorum of equal ballots certified a value. Stored certificates stay valid, but
+ * nodes cast no new ballots.
  */
 import { z } from "zod";
 import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";

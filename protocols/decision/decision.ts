@@ -1,8 +1,8 @@
 /**
- * One decision among members of whom some are corrupt: Simplex (Chan and Pass, TCC 2023) for a single question.
- * The README has the rules in words and why they hold.
+ * Single-value BFT consensus, based on Simplex (Chan and Pass, TCC 2023). README.md has the rules and the
+ * safety and liveness arguments.
  *
- * The machine has no clock: its owner says when patience is over (pace.ts), carries its messages, and judges values.
+ * The machine has no clock. Its owner signals timeouts (pace.ts), delivers messages and validates values.
  */
 import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
@@ -323,7 +323,7 @@ export class Decision {
 		const { slot, electorate } = this.#options;
 		if (this.#has(certificate.statement)) return true;
 		if (!isCertified(electorate.members, this.#isQuorum, slot, certificate)) {
-			this.#blame(from, "decision.bad_certificate", "sent a certificate that proves nothing", out);
+			this.#blame(from, "decision.bad_certificate", "sent an invalid certificate", out);
 			return false;
 		}
 		this.#keep(certificate, out);

@@ -1,4 +1,4 @@
-/** Who decides, and how many of them are enough. */
+/** Electorates and quorum rules. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 

@@ -1,4 +1,6 @@
-/** The one message of a decision. Its owner adds the slot, and what a proposed value stands for. */
+/**
+ * The only message of the consensus protocol. The owner adds the slot and the content of a proposed value.
+ */
 import { z } from "zod";
 import {
 	type Certificate,

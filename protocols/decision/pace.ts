@@ -1,4 +1,4 @@
-/** When a member repeats itself, proposes again, and loses patience with an iteration: the clock of one decision. */
+/** Timeouts and retransmission for one consensus instance. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Decision, DecisionSink } from "./decision.ts";
 

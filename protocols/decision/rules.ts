@@ -1,6 +1,6 @@
 /**
- * What a member may sign: the whole safety of a decision. Pure, so that tests explore every set of statements that
- * can come about under exactly these rules (README, "Safety").
+ * The signing rules, on which all of consensus safety rests. They are pure functions, so that tests can
+ * explore every reachable set of statements (README.md, "Safety").
  */
 
 /** Names a value: the hex text of its hash. */

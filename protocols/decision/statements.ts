@@ -1,4 +1,7 @@
-/** The three statements of a decision and their certificates: shapes, signatures, verification, proofs of guilt. */
+/**
+ * The three consensus statements and their certificates: schemas, signing, verification and equivocation
+ * proofs.
+ */
 import { z } from "zod";
 import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import {
@@ -132,7 +135,7 @@ export function contradiction(slot: Slot, one: SignedStatement, other: SignedSta
 	return {
 		peer: one.by,
 		code: "decision.equivocation",
-		message: `${one.by} contradicted itself in the decision on ${subject} ${instance}.`,
+		message: `${one.by} signed conflicting statements in the decision on ${subject} ${instance}.`,
 		proof: true,
 		evidence: [one, other].map((signed) => encodeCanonical([scope, subject, instance, signed as never])),
 	};

@@ -1,2 +1,2 @@
-/** Who leads: a ranking that every member computes alike from a beacon. */
+/** Leader election: a ranking that every member derives from a randomness beacon. */
 export { type RankingContext, rankMembers } from "./ranking.ts";

@@ -1,4 +1,4 @@
-/** Who leads: a ranking of the members that anyone can recompute from a beacon. */
+/** Ranks members for leadership. Anyone can recompute the ranking from the beacon. */
 
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";

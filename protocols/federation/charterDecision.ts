@@ -1,6 +1,6 @@
 /**
- * Deciding one next version of the charter: the slot `charter/<version>` with what its values stand for. Knows nothing
- * of networks; the membership machine feeds it and carries its messages.
+ * Runs BFT consensus on the next charter version, in the slot `charter/<version>`. The membership machine
+ * delivers its messages.
  */
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
@@ -27,7 +27,6 @@ import {
 	type Verified,
 } from "./version/proposal.ts";
 import { encodeWriteAhead, type FederationWriteAhead, versionOf } from "./writeAhead.ts";
-
 
 export interface CharterDecisionOptions {
 	readonly self: SigningKey;

@@ -1,4 +1,4 @@
-/** Misbehaviour that the membership machine can name. */
+/** Faults that the membership machine attributes to peers. */
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Fault } from "../contract.ts";

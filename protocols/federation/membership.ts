@@ -1,10 +1,9 @@
 /**
- * The membership machine: one node's part in changing the charter by gossip, as member or
- * as candidate. README.md has the threat model and the message diagram.
+ * The membership state machine: one node's part in changing the charter, as a member or a candidate.
+ * README.md has the threat model and the message flow.
  *
- * A member keeps requests, verdicts and what is said about the next version until that is decided, and passes on
- * what others lack whenever two members are linked; so a quorum never has to be online at once, only to have met,
- * directly or through others.
+ * A member stores requests, verdicts and consensus statements until the next version is decided, and gossips
+ * them to linked members that lack them. A quorum therefore never has to be online at the same time.
  */
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -187,7 +186,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		if (this.#chain !== undefined) {
 			throw new AlthingError(
 				"federation.already_member",
-				`This node belongs to "${this.#chain.head.federation}" already.`,
+				`This node already belongs to "${this.#chain.head.federation}".`,
 			);
 		}
 		if (Date.parse(ticket.expiresAt) < this.#unixMs()) {
@@ -279,9 +278,13 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	#judge(requestId: string, approve: boolean, nowMs: number): Step {
 		this.#membership();
 		if (this.#approvals.pending.get(requestId) === undefined) {
-			throw new AlthingError("federation.unknown_request", `No request ${requestId} is waiting here.`, {
-				requestId,
-			});
+			throw new AlthingError(
+				"federation.unknown_request",
+				`No request ${requestId} is pending on this node.`,
+				{
+					requestId,
+				},
+			);
 		}
 		return this.#step(nowMs, (out) =>
 			this.#approvals.judge(out, this.#chain as CharterChain, requestId, approve, nowMs),
@@ -404,7 +407,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			else if (message.kind === "proposal") decision.learn(out, message.proposal);
 			else decision.receive(out, from, message.message, message.proposal);
 		} catch (error) {
-			const what = `sent a proposal that is refused: ${messageOf(error)}`;
+			const what = `sent an invalid proposal: ${messageOf(error)}`;
 			out.fault(blame(from, "federation.invalid_proposal", what));
 			return;
 		}
@@ -448,9 +451,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 				if (isVoted(link) && longer === chain && this.#decision?.hasFinalized === true) break;
 				longer = longer.extend(link);
 			} catch (error) {
-				out.fault(
-					blame(from, "federation.invalid_chain", `sent a chain that is refused: ${messageOf(error)}`),
-				);
+				out.fault(blame(from, "federation.invalid_chain", `sent an invalid chain: ${messageOf(error)}`));
 				break;
 			}
 		}
@@ -491,7 +492,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		try {
 			answer = this.#candidate?.receive(message);
 		} catch (error) {
-			out.fault(blame(from, "federation.invalid_chain", `sent a chain that is refused: ${messageOf(error)}`));
+			out.fault(blame(from, "federation.invalid_chain", `sent an invalid chain: ${messageOf(error)}`));
 			return;
 		}
 		if (answer === undefined) return;
@@ -548,7 +549,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		if (member === undefined) {
 			throw new AlthingError(
 				"federation.not_member",
-				"This node is not a member of a federation; found one or join one.",
+				"This node is not a member of a federation. Create or join one first.",
 			);
 		}
 		return member;

@@ -1,4 +1,4 @@
-/** What the membership machine tells its node, and what it asks of the organization's policy. */
+/** Outputs of the membership machine. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { EffectCollector } from "../effects.ts";
 import type { ChangeRequest } from "./charter/changeRequest.ts";

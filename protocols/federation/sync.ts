@@ -1,4 +1,4 @@
-/** What two members tell each other about what they have, and the answer to it. */
+/** Anti-entropy between two members: status summaries and the messages that fill the gaps. */
 import { encodeCanonical, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { decodeMembers, encodeMembers } from "../memberSet.ts";

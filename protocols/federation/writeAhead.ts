@@ -1,4 +1,4 @@
-/** What a member writes down before it speaks, so that a restart never contradicts it. */
+/** Write-ahead records of the membership protocol. They keep a restarted member from contradicting itself. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -51,7 +51,7 @@ export function decodeWriteAhead(bytes: Uint8Array): FederationWriteAhead {
 	} catch (cause) {
 		throw new AlthingError(
 			"federation.corrupt_promise",
-			"A stored promise of the federation protocol cannot be read; restore the journal from a backup.",
+			'A write-ahead record of the federation protocol cannot be read. Follow "Restore after losing a disk" in docs/how-to/backup-and-upgrade.md.',
 			{},
 			{ cause },
 		);

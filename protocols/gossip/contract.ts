@@ -1,4 +1,4 @@
-/** What a gossip job is given, what it asks of its surroundings and what it tells them. */
+/** Options, tasks and outputs of a gossip job. */
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../contract.ts";
 import type { EffectCollector } from "../effects.ts";

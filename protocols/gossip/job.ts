@@ -1,4 +1,7 @@
-/** One participant of a job without a coordinator: trains, exchanges models with its neighbours, averages. */
+/**
+ * One participant of a decentralized training job: trains, exchanges models with its neighbors and averages
+ * them.
+ */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
@@ -115,7 +118,7 @@ export class GossipJob
 			out.fault({
 				peer: from,
 				code: "gossip.stranger",
-				message: `${from} is no neighbour in job ${this.#options.jobId}`,
+				message: `${from} is not a neighbor in job ${this.#options.jobId}`,
 				proof: false,
 			});
 			return out.effects();
@@ -202,7 +205,7 @@ export class GossipJob
 	/** Nothing of this round leaves, trained or not; the neighbours' models are taken all the same. */
 	#withdraw(out: Collector, error: GossipTaskResult | Error): void {
 		const code = error instanceof AlthingError ? error.code : "gossip.failed";
-		const reason = error instanceof Error ? error.message : "another answer than was asked for";
+		const reason = error instanceof Error ? error.message : "the task returned an unexpected result";
 		out.output({ kind: "withdrawn", round: this.#round, code, reason });
 		out.sendAll(this.#neighbourhood.peers, { kind: "position", round: this.#round });
 		this.#exchange(out);
@@ -341,7 +344,7 @@ export class GossipJob
 		if (bytes !== undefined) return bytes;
 		throw new AlthingError(
 			"gossip.lost_state",
-			`this organization's model ${toHex(hash).slice(0, 12)} is damaged or gone on its disk, and nobody else has it: the others go on without it`,
+			`this organization's model ${toHex(hash).slice(0, 12)} is damaged or missing on disk, and no other node has a copy. The other participants continue without this one`,
 		);
 	}
 

@@ -1,4 +1,4 @@
-/** Wire messages between neighbours, and what a released model is signed over. */
+/** Wire messages between neighbors, and the signature on a released model. */
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { hashFields, sha256 } from "../../crypto/primitives/hash.ts";

@@ -1,4 +1,4 @@
-/** What this node knows of its neighbours: who is linked, where each is, and the models that have come. */
+/** Tracks each neighbor's link state, round and received models. */
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
@@ -84,7 +84,7 @@ export class Neighbourhood {
 				`a model of ${blob?.length ?? 0} bytes where ${this.#modelBytes} were expected`,
 			);
 		if (!equalBytes(sha256(blob), message.hash))
-			return fault(from, "gossip.bad_model", "another model than its signature is for");
+			return fault(from, "gossip.bad_model", "a model that does not match its signed hash");
 		const known = neighbour.models.get(message.round)?.message;
 		if (known !== undefined) {
 			if (equalBytes(known.hash, message.hash)) return undefined;

@@ -1,4 +1,4 @@
-/** What a node writes durably: where it stands, and each model before it is released. */
+/** Write-ahead records of a gossip job: the current round's state, and each model before its release. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";

@@ -1,4 +1,4 @@
-/** Rows of records as the trainer takes them. */
+/** Batches of records in the trainer's input format. */
 import { AlthingError } from "../../crypto/error.ts";
 import { type Model, outputUnits } from "./model.ts";
 
@@ -34,7 +34,7 @@ export function requireBatch(model: Model, { features, labels, rows }: Batch): v
 	if (!Number.isSafeInteger(rows) || features.length !== rows * model.inputs || labels.length !== rows) {
 		throw new AlthingError(
 			"learning.invalid_batch",
-			`A batch of ${rows} rows needs ${model.inputs} features and one label a row, not ${features.length} features and ${labels.length} labels in all.`,
+			`A batch of ${rows} rows needs ${model.inputs} features and one label per row, but has ${features.length} features and ${labels.length} labels in total.`,
 			{ rows, inputs: model.inputs, features: features.length, labels: labels.length },
 		);
 	}
@@ -44,7 +44,7 @@ export function requireBatch(model: Model, { features, labels, rows }: Batch): v
 	if (row >= 0) {
 		throw new AlthingError(
 			"learning.invalid_batch",
-			`The label of row ${row} is no class number from 0 to ${classes - 1}: check the label column and the model's classes.`,
+			`The label of row ${row} is not a class number from 0 to ${classes - 1}. Check the label column and the model's classes.`,
 			{ row, classes },
 		);
 	}

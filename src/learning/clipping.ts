@@ -1,4 +1,4 @@
-/** How each example's gradient is bounded before it is summed. */
+/** Per-example gradient clipping for DP-SGD. */
 import { AlthingError } from "../../crypto/error.ts";
 import { MODEL_LIMITS } from "./layers.ts";
 import { type Model, parameterLayout } from "./model.ts";

@@ -1,3 +1,4 @@
+/** Dropout masks. */
 import { forEachChunk } from "../../crypto/masking/maskStream.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { Layer } from "./layers.ts";

@@ -1,3 +1,4 @@
+/** A vectorized check for NaN and infinity. */
 import type { Vector } from "../privacy/values.ts";
 import { passes } from "./vectors/passes.ts";
 

@@ -1,4 +1,7 @@
-/** What a private step costs, from a model's description: which way to the norms, and how much memory. */
+/**
+ * Estimates the compute and memory cost of a DP-SGD step, and chooses between ghost norms and instantiated
+ * gradients.
+ */
 import { GATES } from "./layerParameters.ts";
 import type { Layer } from "./layers.ts";
 import {

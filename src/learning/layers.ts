@@ -1,10 +1,10 @@
 /**
- * The kinds of layers a model is built from, as found in job files, with hard bounds on each number:
- * a description is part of a signed job specification, and a hostile one must not exhaust a site.
+ * Schemas of the layers in a job file. Every number has a hard bound, so that a hostile job specification
+ * cannot exhaust a node.
  *
- * Names, kernel layouts and conventions are those of Keras. Images are [height, width, channels],
- * sequences [steps, features]. Every layer treats each example by itself; batch normalization does
- * not, and so cannot be among them: with it one record would move every other record's gradient.
+ * Names, kernel layouts and conventions follow Keras. Images are [height, width, channels] and sequences are
+ * [steps, features]. Every layer treats examples independently. Batch normalization is excluded because one
+ * record would affect the gradients of all others.
  */
 import { z } from "zod";
 
@@ -34,76 +34,104 @@ export const MODEL_LIMITS = {
 } as const;
 
 const pair = (largest: number) => z.tuple([z.int().min(1).max(largest), z.int().min(1).max(largest)]);
-/** `valid`: windows inside the image only; `same`: zeros around it, ceil(size / stride) windows a side. */
-const padding = z.enum(["same", "valid"]);
-const useBias = z.boolean().default(true);
+const padding = z
+	.enum(["same", "valid"])
+	.describe(
+		"`valid` keeps windows inside the image. `same` pads it, which gives ceil(size / stride) windows per side.",
+	);
+const useBias = z.boolean().default(true).describe("Whether the layer adds a bias.");
 
 /** x W + b on a vector. */
 const denseSchema = z.strictObject({
-	kind: z.literal("dense"),
-	units: z.int().min(1).max(MODEL_LIMITS.units),
+	kind: z.literal("dense").describe("A fully connected layer."),
+	units: z.int().min(1).max(MODEL_LIMITS.units).describe("The number of output units."),
 	useBias,
 });
 
 /** A convolution of an image: one filter of all channels for each output channel. */
 const conv2dSchema = z.strictObject({
-	kind: z.literal("conv2d"),
-	filters: z.int().min(1).max(MODEL_LIMITS.filters),
-	kernelSize: pair(MODEL_LIMITS.window),
-	strides: pair(MODEL_LIMITS.strides).default([1, 1]),
+	kind: z.literal("conv2d").describe("A 2D convolution."),
+	filters: z.int().min(1).max(MODEL_LIMITS.filters).describe("The number of output channels."),
+	kernelSize: pair(MODEL_LIMITS.window).describe("The kernel's height and width."),
+	strides: pair(MODEL_LIMITS.strides).default([1, 1]).describe("The vertical and horizontal stride."),
 	padding: padding.default("valid"),
 	useBias,
 });
 
 /** One filter for each channel of an image. */
 const depthwiseConv2dSchema = z.strictObject({
-	kind: z.literal("depthwiseConv2d"),
-	kernelSize: pair(MODEL_LIMITS.window),
-	strides: pair(MODEL_LIMITS.strides).default([1, 1]),
+	kind: z.literal("depthwiseConv2d").describe("A 2D convolution with one filter per channel."),
+	kernelSize: pair(MODEL_LIMITS.window).describe("The kernel's height and width."),
+	strides: pair(MODEL_LIMITS.strides).default([1, 1]).describe("The vertical and horizontal stride."),
 	padding: padding.default("valid"),
 	useBias,
 });
 
 /** Windows default to tiling the image: strides equal to the window. */
 const pooling = {
-	poolSize: pair(MODEL_LIMITS.window).default([2, 2]),
-	strides: pair(MODEL_LIMITS.strides).optional(),
+	poolSize: pair(MODEL_LIMITS.window).default([2, 2]).describe("The window's height and width."),
+	strides: pair(MODEL_LIMITS.strides)
+		.optional()
+		.describe("The vertical and horizontal stride. Defaults to `poolSize`."),
 	padding: padding.default("valid"),
 };
-const maxPool2dSchema = z.strictObject({ kind: z.literal("maxPool2d"), ...pooling });
+const maxPool2dSchema = z.strictObject({ kind: z.literal("maxPool2d").describe("Max pooling."), ...pooling });
 /** The mean of each window; padding does not count. */
-const averagePool2dSchema = z.strictObject({ kind: z.literal("averagePool2d"), ...pooling });
+const averagePool2dSchema = z.strictObject({
+	kind: z.literal("averagePool2d").describe("Average pooling. Padding does not count toward the mean."),
+	...pooling,
+});
 /** The mean of each channel of an image, or of each feature over a sequence's steps. */
-const globalAveragePoolSchema = z.strictObject({ kind: z.literal("globalAveragePool") });
+const globalAveragePoolSchema = z.strictObject({
+	kind: z.literal("globalAveragePool").describe("The mean over an image's pixels or a sequence's steps."),
+});
 /** An image or a sequence as a vector, row-major. */
-const flattenSchema = z.strictObject({ kind: z.literal("flatten") });
+const flattenSchema = z.strictObject({
+	kind: z.literal("flatten").describe("Flattens an image or sequence in row-major order."),
+});
 
 const activationSchema = z.strictObject({
-	kind: z.literal("activation"),
-	function: z.enum(["relu", "tanh", "sigmoid"]),
+	kind: z.literal("activation").describe("An elementwise activation."),
+	function: z.enum(["relu", "tanh", "sigmoid"]).describe("The activation function."),
 });
 
 /** In training each value is zero with this probability and scaled by 1 / (1 - rate) otherwise. */
 const dropoutSchema = z.strictObject({
-	kind: z.literal("dropout"),
-	rate: z.number().gt(0).max(0.95),
+	kind: z.literal("dropout").describe("Dropout, active only during training."),
+	rate: z.number().gt(0).max(0.95).describe("The probability that a value is set to zero during training."),
 });
 
-const epsilon = z.number().min(1e-6).max(1).default(1e-3);
+const epsilon = z
+	.number()
+	.min(1e-6)
+	.max(1)
+	.default(1e-3)
+	.describe("Added to the variance for numerical stability.");
 /** Each vector, or each step of a sequence, to mean 0 and variance 1; then a scale and a bias for each feature. */
-const layerNormSchema = z.strictObject({ kind: z.literal("layerNorm"), epsilon });
+const layerNormSchema = z.strictObject({
+	kind: z.literal("layerNorm").describe("Layer normalization of a vector or sequence."),
+	epsilon,
+});
 /** Each group of an image's channels, over all pixels, to mean 0 and variance 1; then a scale and a bias for each channel. */
 const groupNormSchema = z.strictObject({
-	kind: z.literal("groupNorm"),
-	groups: z.int().min(1).max(MODEL_LIMITS.groups),
+	kind: z.literal("groupNorm").describe("Group normalization of an image."),
+	groups: z
+		.int()
+		.min(1)
+		.max(MODEL_LIMITS.groups)
+		.describe("The number of channel groups. It must divide the number of channels."),
 	epsilon,
 });
 
 /** A row of a table for each of a record's tokens, whole numbers from 0: the first layer of a text model. */
 const embeddingSchema = z.strictObject({
-	kind: z.literal("embedding"),
-	vocabulary: z.int().min(1).max(MODEL_LIMITS.vocabulary),
-	units: z.int().min(1).max(MODEL_LIMITS.units),
+	kind: z.literal("embedding").describe("A token embedding."),
+	vocabulary: z
+		.int()
+		.min(1)
+		.max(MODEL_LIMITS.vocabulary)
+		.describe("The number of distinct tokens, numbered from 0."),
+	units: z.int().min(1).max(MODEL_LIMITS.units).describe("The number of output units."),
 });
 
 /**
@@ -111,11 +139,13 @@ const embeddingSchema = z.strictObject({
  * reset gate before the product) or `lstm`; gates are logistic, in Keras' order.
  */
 const recurrentSchema = z.strictObject({
-	kind: z.literal("recurrent"),
-	cell: z.enum(["simple", "gru", "lstm"]),
-	units: z.int().min(1).max(MODEL_LIMITS.units),
-	/** Whether all steps' states come out, or the last one. */
-	sequences: z.boolean().default(false),
+	kind: z.literal("recurrent").describe("A recurrent layer over a sequence."),
+	cell: z.enum(["simple", "gru", "lstm"]).describe("The type of recurrent cell."),
+	units: z.int().min(1).max(MODEL_LIMITS.units).describe("The number of output units."),
+	sequences: z
+		.boolean()
+		.default(false)
+		.describe("Whether to output the state of every step instead of only the last."),
 });
 
 const kinds = [
@@ -141,9 +171,18 @@ const innerLayerSchema = z.discriminatedUnion("kind", [...kinds], { error: expla
  * (vectors) or a 1x1 convolution (images, strided as the shapes require), without bias.
  */
 const residualSchema = z.strictObject({
-	kind: z.literal("residual"),
-	layers: z.array(innerLayerSchema).min(1).max(MODEL_LIMITS.layers),
-	projection: z.boolean().default(false),
+	kind: z.literal("residual").describe("A residual block."),
+	layers: z
+		.array(innerLayerSchema)
+		.min(1)
+		.max(MODEL_LIMITS.layers)
+		.describe("The inner layers, whose output is added to the block's input."),
+	projection: z
+		.boolean()
+		.default(false)
+		.describe(
+			"Whether the input first passes through a dense layer or 1x1 convolution to match the output's shape.",
+		),
 });
 
 /** Any layer of a model. */

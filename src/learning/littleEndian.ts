@@ -63,7 +63,7 @@ function viewOf(bytes: Uint8Array, elementBytes: number): DataView {
 	if (bytes.length % elementBytes !== 0) {
 		throw new AlthingError(
 			"learning.invalid_bytes",
-			`${bytes.length} bytes are no whole number of ${elementBytes}-byte values: the vector is cut off or damaged.`,
+			`${bytes.length} bytes is not a whole number of ${elementBytes}-byte values. The vector is truncated or damaged.`,
 			{ sizeBytes: bytes.length, elementBytes },
 		);
 	}

@@ -1,7 +1,6 @@
 /**
- * One step after the other inside a site: what is added to a gradient before the parameters move,
- * by the algorithm of local training. It changes nothing that a private step is charged for: all
- * that comes in beside the gradient is public or was released before.
+ * The local update rule: SGD with optional momentum, proximal term and control variate. The extra terms are
+ * public or already released, so they do not change the privacy cost of a DP-SGD step.
  */
 import { AlthingError } from "../../crypto/error.ts";
 import type { Vector } from "../privacy/values.ts";
@@ -93,9 +92,9 @@ function requireRule(
 		refuse(`The local learning rate must be a positive number, not ${learningRate}.`);
 	if (!(momentum >= 0 && momentum < 1)) refuse(`The local momentum must be in [0, 1), not ${momentum}.`);
 	if (proximal !== undefined && !(Number.isFinite(proximal.weight) && proximal.weight >= 0))
-		refuse(`The weight of the proximal term must not be negative, and is ${proximal.weight}.`);
+		refuse(`The weight of the proximal term must be finite and not negative, but is ${proximal.weight}.`);
 	for (const vector of [proximal?.anchor, correction, moving]) {
 		if (vector !== undefined && vector.length !== count)
-			refuse(`A local step was given ${vector.length} values beside ${count} parameters.`);
+			refuse(`A local step was given ${vector.length} values for ${count} parameters.`);
 	}
 }

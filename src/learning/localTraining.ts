@@ -1,10 +1,11 @@
 /**
- * Local training of federated averaging (McMahan et al. 2017, arXiv:1602.05629) and of what came
- * after it (localDescent.ts): several steps on a site's own records; the difference is the site's update.
+ * Local training for federated averaging (McMahan et al. 2017, arXiv:1602.05629) and its variants
+ * (localDescent.ts). A participant takes several steps on its own records, and the parameter difference is
+ * its update.
  *
- * Plain local training gives no privacy of its own: whoever calls it bounds and noises the delta.
- * Private local training is DP-SGD at the site (Abadi et al. 2016, arXiv:1607.00133); the caller
- * supplies sampling and noise, because it is the caller who accounts for them.
+ * Plain local training is not private, so the caller must clip and noise the update. The private variant is
+ * DP-SGD (Abadi et al. 2016, arXiv:1607.00133). The caller supplies its sampling and noise, because the
+ * caller accounts for them.
  */
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";

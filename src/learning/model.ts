@@ -24,7 +24,10 @@ export const tensorsSchema = z
 	.array(z.tuple([z.string().min(1).max(256), z.array(z.int().min(1)).max(8)]))
 	.min(1)
 	.max(4096)
-	.refine((tensors) => new Set(tensors.map(([name]) => name)).size === tensors.length, "names must differ");
+	.refine(
+		(tensors) => new Set(tensors.map(([name]) => name)).size === tensors.length,
+		"names must be unique",
+	);
 
 /**
  * The shape of a model description, as found in job files. The last layer is dense and yields
@@ -49,8 +52,8 @@ export const modelSchema = z
 		const last = model.layers.at(-1);
 		if (model.tensors !== undefined) {
 			if (model.layers.length > 0)
-				refuse(["tensors"], "a network that another process computes has no layers");
-		} else if (model.inputs < 1) refuse(["inputs"], "a record has one feature at least");
+				refuse(["tensors"], "a network that an external trainer computes must not list layers");
+		} else if (model.inputs < 1) refuse(["inputs"], "a record must have at least one feature");
 		else if (last?.kind !== "dense") {
 			refuse(["layers"], "the last layer must be dense: the task adds the output function");
 		} else if (model.task === "multiclass" && last.units < 2) {
@@ -59,7 +62,10 @@ export const modelSchema = z
 				"a multiclass model needs at least 2 output units",
 			);
 		} else if (model.task !== "multiclass" && last.units !== 1) {
-			refuse(["layers", model.layers.length - 1, "units"], `a ${model.task} model has exactly 1 output unit`);
+			refuse(
+				["layers", model.layers.length - 1, "units"],
+				`a ${model.task} model must have exactly 1 output unit`,
+			);
 		}
 		try {
 			if (parameterCount(model) > MODEL_LIMITS.parameters) {

@@ -1,9 +1,8 @@
 /**
- * The common optimizer: how the released sum of a round changes the common model.
+ * The server optimizer, which applies a round's released sum to the global model.
  *
- * Every node applies it for itself and must reach the same bits, so it uses exactly rounded IEEE
- * operations only, in a fixed order, and its state is explicit, serializable and hashable. It works
- * on released (already private) values, so nothing here touches data.
+ * Every node runs it and must get the same bits. It therefore uses only exactly rounded IEEE operations in a
+ * fixed order, and its state is explicit, serializable and hashable. It only post-processes released values.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
@@ -237,7 +236,7 @@ function requireSettings({ learningRate, momentum, adaptive }: OptimizerSettings
 	if (positive(learningRate) && fraction(momentum) && ruleIsGood) return;
 	throw new AlthingError(
 		"learning.invalid_optimizer",
-		`The learning rate must be positive and the momentum in [0, 1), not ${learningRate} and ${momentum}; an adaptive rule's second decay in (0, 1) and its epsilon positive.`,
+		`The learning rate must be positive and the momentum in [0, 1), not ${learningRate} and ${momentum}. An adaptive optimizer also needs a second-moment decay in (0, 1) and a positive epsilon.`,
 		{ learningRate, momentum },
 	);
 }

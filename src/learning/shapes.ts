@@ -1,4 +1,4 @@
-/** The shape of one example's values before and after each layer, inferred from the description alone. */
+/** Shape inference for one example, from the model description. */
 import { AlthingError } from "../../crypto/error.ts";
 import { type Layer, type LayerOf, MODEL_LIMITS, type PoolingLayer } from "./layers.ts";
 
@@ -46,7 +46,7 @@ export function chainShapes(layers: readonly Layer[], input: TensorShape): Tenso
 		const output = outputShape(layer, shapes[index]!, `layer ${index} (${layer.kind})`);
 		if (sizeOf(output) > MODEL_LIMITS.activations) {
 			throw invalidShape(
-				`layer ${index} (${layer.kind}) yields ${sizeOf(output)} values an example, more than ${MODEL_LIMITS.activations}`,
+				`layer ${index} (${layer.kind}) yields ${sizeOf(output)} values per example, more than ${MODEL_LIMITS.activations}`,
 			);
 		}
 		shapes.push(output);
@@ -142,7 +142,7 @@ export function projectionOf(
 
 function outputShape(layer: Layer, input: TensorShape, where: string): TensorShape {
 	const wants = (what: string) =>
-		invalidShape(`${where} takes ${what}, but gets ${describe(input)}${hint(layer, input)}`);
+		invalidShape(`${where} requires ${what}, but gets ${describe(input)}${hint(layer, input)}`);
 	switch (layer.kind) {
 		case "dense":
 			if (input.length !== 1) throw wants("a vector");
@@ -172,7 +172,7 @@ function outputShape(layer: Layer, input: TensorShape, where: string): TensorSha
 		case "groupNorm":
 			if (input.length !== 3) throw wants("an image");
 			if (input[2] % layer.groups !== 0) {
-				throw invalidShape(`${where} cannot part ${input[2]} channels into ${layer.groups} equal groups`);
+				throw invalidShape(`${where} cannot split ${input[2]} channels into ${layer.groups} equal groups`);
 			}
 			return input;
 		case "embedding":
@@ -196,7 +196,7 @@ function residualShape(block: LayerOf<"residual">, input: TensorShape, where: st
 	const shortcut = projection ? outputShape(projection, input, where) : input;
 	if (shortcut.join() !== output.join()) {
 		throw invalidShape(
-			`${where} adds ${describe(shortcut)} to ${describe(output)}${block.projection ? "" : ": let it have a projection"}`,
+			`${where} adds ${describe(shortcut)} to ${describe(output)}${block.projection ? "" : ": give it a projection"}`,
 		);
 	}
 	return output;
@@ -210,7 +210,7 @@ function describe(shape: TensorShape): string {
 function hint(layer: Layer, input: TensorShape): string {
 	if (layer.kind === "dense" && input.length > 1) return ": put flatten or globalAveragePool before it";
 	if (layer.kind === "layerNorm") return ": use groupNorm";
-	if (input.length === 1 && layer.kind !== "embedding") return ": does the model have its inputShape?";
+	if (input.length === 1 && layer.kind !== "embedding") return ": check the model's inputShape";
 	return "";
 }
 

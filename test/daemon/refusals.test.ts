@@ -156,7 +156,7 @@ describe("a node that must not start", () => {
 		const { code, stderr } = await node.launch();
 		expect({ code, stderr }).toMatchObject({ code: 74, stderr: expect.stringContaining(path) });
 		expect(stderr).toMatch(/offset \d+/);
-		expect(lastSentence(stderr)).toContain("After losing a disk");
+		expect(lastSentence(stderr)).toContain("Restore after losing a disk");
 		// It changed nothing: with the bit set right again everything is there.
 		expect((await readFile(path)).equals(flipped)).toBe(true);
 		await writeFile(path, sound);

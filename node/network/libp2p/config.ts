@@ -1,3 +1,4 @@
+/** The libp2p configuration: transports, encryption, multiplexing, DHT and gossipsub. */
 import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
 import { circuitRelayServer, circuitRelayTransport } from "@libp2p/circuit-relay-v2";

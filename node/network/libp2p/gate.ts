@@ -1,3 +1,4 @@
+/** Access control for libp2p connections and protocols, based on charter membership. */
 import type {
 	Connection,
 	ConnectionGater,

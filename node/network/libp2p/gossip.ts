@@ -1,3 +1,4 @@
+/** Signed announcements among members over gossipsub. */
 import { createHash } from "node:crypto";
 import { type GossipSub, type Message, TopicValidatorResult } from "@libp2p/gossipsub";
 import type { Connection } from "@libp2p/interface";

@@ -1,3 +1,4 @@
+/** The libp2p implementation of the network port. Connects links, payload transfers, discovery and gossip. */
 import { performance } from "node:perf_hooks";
 import type { Connection } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
@@ -280,7 +281,7 @@ export class Libp2pNetwork implements Network {
 		const ask = (link: Link, transfer: string): Promise<Frame> => {
 			// Without it this would be another message than the one that the audit log tells of.
 			if (payloadBytes > 0 && transfer === "" && packet.blob?.length === 0)
-				throw unreachable(to, "the memory of a payload was given back while it waited");
+				throw unreachable(to, "a payload's memory was released before it was sent");
 			if (!isInline)
 				return link.ask(
 					unhurried ? FRAME.unhurriedMessage : FRAME.message,
@@ -493,13 +494,12 @@ export class Libp2pNetwork implements Network {
 		if (this.#state !== "started") throw unreachable(peer, "this node is stopped");
 		if (peer === this.self) throw unreachable(peer, "it is this node");
 		const opening = this.#opening.get(peer);
-		if (opening === undefined && this.#redialer.failing(peer))
-			throw unreachable(peer, "the last dials failed");
+		if (opening === undefined && this.#redialer.failing(peer)) throw unreachable(peer, "recent dials failed");
 		const wait = AbortSignal.timeout(DIAL_WAIT_MS);
 		try {
 			return await withSignal(opening ?? this.#link(peer), AbortSignal.any([signal, wait]));
 		} catch (error) {
-			if (wait.aborted && !signal.aborted) throw unreachable(peer, "it is still being dialled", error);
+			if (wait.aborted && !signal.aborted) throw unreachable(peer, "it is still being dialed", error);
 			throw error;
 		}
 	}
@@ -537,7 +537,7 @@ export class Libp2pNetwork implements Network {
 			if (error instanceof AlthingError) throw error;
 			throw unreachable(peer, "it did not complete the hello", error);
 		}
-		if (!link.open || this.#state !== "started") throw unreachable(peer, "the link broke at once");
+		if (!link.open || this.#state !== "started") throw unreachable(peer, "the link closed immediately");
 		this.#links.set(peer, link);
 		this.#versions.heard(peer, link.remote);
 		this.#options.log.info({ peer, charterVersion: link.remote.charterVersion }, "peer linked");
@@ -562,7 +562,7 @@ export class Libp2pNetwork implements Network {
 			.filter((address) => address !== undefined);
 		// Dialling by id alone would make libp2p search the DHT for up to ten seconds; the
 		// discovery loop does that for all members at once.
-		if (addresses.length === 0) throw unreachable(peer, "no address of it is known");
+		if (addresses.length === 0) throw unreachable(peer, "its address is unknown");
 		const settled = new AbortController();
 		const met = new AbortController();
 		const meanwhile = new Promise<Connection>((resolve) => {
@@ -738,7 +738,7 @@ export class Libp2pNetwork implements Network {
 		if (frame.type !== FRAME.failure) {
 			return new AlthingError(
 				"network.malformed",
-				`${peer} answered a question with frame type ${frame.type}.`,
+				`${peer} answered with an unexpected frame of type ${frame.type}.`,
 				{ peer },
 			);
 		}

@@ -1,3 +1,4 @@
+/** Options and default limits of the libp2p network. */
 import type { Registry } from "prom-client";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 

@@ -1,4 +1,7 @@
-/** The audit log on the journal: entries lie among the promises and charges that they tell of. */
+/**
+ * Stores the audit log in the journal, interleaved with the write-ahead records and budget charges that it
+ * describes.
+ */
 import { EventEmitter, once } from "node:events";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -215,7 +218,7 @@ export class JournalLog implements AuditLog {
 }
 
 export function noSuchEntry(index: number, size: number): AlthingError {
-	const message = `There is no entry ${index}: the audit log has ${size}, counted from 0. \`althing audit tail\` shows the newest.`;
+	const message = `There is no entry ${index}: the audit log has ${size}, numbered from 0. \`althing audit tail\` shows the newest.`;
 	return new AlthingError("audit.not_found", message, { index, size });
 }
 

@@ -1,4 +1,7 @@
-/** The log's tree, of which the frontier and the subtrees of whole tiles are kept: 64 bytes of hashes a tile. */
+/**
+ * The audit log's Merkle tree. Only the frontier and the hashes at or above tile level stay in memory, which
+ * takes 64 bytes per tile.
+ */
 import { Frontier, type TreeHead } from "../../../src/audit/tree/frontier.ts";
 import { TILE_ENTRIES, TILE_HEIGHT } from "./tiles.ts";
 

@@ -1,7 +1,7 @@
 /**
- * The log in tiles of 256 entries. Before the first entry of each, a mark goes into the journal: where the tile
- * begins, and the hash and topics of the one before. A start reads the marks and the last tile, no other entries.
- * Marks only ever save time: those that are missing are made again from the entries.
+ * Divides the audit log into tiles of 256 entries. A mark in the journal precedes each tile and records its
+ * position, plus the hash and topics of the previous tile. At startup the node reads only the marks and the
+ * last tile. Missing marks are rebuilt from the entries.
  */
 import type { Entry } from "../../../src/audit/entry.ts";
 import type { EntryFilter } from "../../../src/audit/entryFilter.ts";

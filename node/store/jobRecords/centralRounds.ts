@@ -1,4 +1,4 @@
-/** What the journal has of an organization's jobs by itself: a record for each round that was released. */
+/** Journal records of single-organization (central DP) jobs, one for each released round. */
 import { z } from "zod";
 import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
 

@@ -1,4 +1,4 @@
-/** Whether a job sums over a tree of cohorts, read from its journal before the job is taken up. */
+/** Determines from a job's journal records, before it resumes, whether it uses hierarchical aggregation. */
 import { z } from "zod";
 import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { proposalAmong } from "../../../protocols/agreement/index.ts";

@@ -1,4 +1,4 @@
-/** This member's part in the approval of requests: it takes them, tells others, and says its organization's verdict. */
+/** Handles change requests at one member: stores them, forwards them and signs the organization's verdict. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import { quorum } from "../../decision/index.ts";

@@ -1,4 +1,4 @@
-/** When approved requests have waited long enough for others to go into the same version. */
+/** Batches approved requests into one charter version. */
 
 import { type Ticket, ticketKey } from "../charter/ticket.ts";
 import { GATHER_EXPECTING_MS, GATHER_MS, GATHER_QUIET_MS, INVITED_MS } from "../constants.ts";

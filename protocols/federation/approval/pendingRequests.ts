@@ -1,4 +1,4 @@
-/** Requests that wait for the members' approval, with the verdicts known so far. */
+/** Pending change requests and the verdicts received so far. */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -35,7 +35,7 @@ export class PendingRequests implements Verified {
 		}
 		const older = this.#rivalOf(request);
 		if (older !== undefined && !isNewer(request, older)) return false;
-		if (!this.#pace.take(request, Date.parse(createdAt))) throw tooMany("came in the last hour");
+		if (!this.#pace.take(request, Date.parse(createdAt))) throw tooMany("arrived in the last hour");
 		if (older !== undefined) this.#requests.delete(requestIdOf(older));
 		this.#requests.set(id, { request, verdicts: new Map() });
 		return true;
@@ -122,8 +122,8 @@ export class PendingRequests implements Verified {
 		);
 		const places = Math.max(MIN_JOIN_PLACES, Math.floor(JOIN_PLACES / chain.head.members.length));
 		const sameTicket = open.filter((other) => ticketKey(other) === ticketKey(ticket));
-		if (sameTicket.length >= MAX_JOINS_PER_TICKET) throw tooMany("by this ticket are open");
-		if (open.length >= places) throw tooMany("by invitations of the same member are open");
+		if (sameTicket.length >= MAX_JOINS_PER_TICKET) throw tooMany("are pending for this ticket");
+		if (open.length >= places) throw tooMany("are pending for this member's invitations");
 	}
 
 	/**

@@ -1,4 +1,4 @@
-/** How many new requests each member brings in an hour: everybody writes them down. */
+/** Rate-limits each member's new requests, because every member writes them to disk. */
 import type { ChangeRequest } from "../charter/changeRequest.ts";
 import { HOURLY_REQUESTS } from "../constants.ts";
 

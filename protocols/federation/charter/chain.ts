@@ -209,7 +209,7 @@ export class CharterChain implements ChainHistory {
 		const seen = new Set(this.usedRequests);
 		for (const request of changes) {
 			const id = requestIdOf(request);
-			if (seen.has(id)) throw invalidChange(`request ${id.slice(0, 12)} was applied before`);
+			if (seen.has(id)) throw invalidChange(`request ${id.slice(0, 12)} was already applied`);
 			seen.add(id);
 		}
 		if (changes.length === 0) throw invalidChange("there is no change");
@@ -360,7 +360,7 @@ function parseLink(raw: unknown, version: number): ChainLink {
 }
 
 function invalidChange(why: string): AlthingError {
-	return new AlthingError("federation.invalid_change", `The charter cannot be changed so: ${why}.`);
+	return new AlthingError("federation.invalid_change", `The charter change is not valid: ${why}.`);
 }
 
 function invalidChain(version: number, why: string, cause?: unknown): AlthingError {

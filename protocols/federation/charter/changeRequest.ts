@@ -1,6 +1,6 @@
 /**
- * Requests to change the charter and members' verdicts on them, signed by their authors so
- * that they can be stored and forwarded by anybody.
+ * Charter change requests and verdicts. Both are signed by their authors, so any node can store and forward
+ * them.
  */
 import { z } from "zod";
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";

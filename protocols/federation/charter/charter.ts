@@ -1,6 +1,6 @@
 /**
- * The charter: who the members are and under which rules they train together. Every
- * version is a whole document; the next one follows from it by signed changes alone.
+ * The charter, which lists a federation's members and rules. Each version is a complete document, derived
+ * from its predecessor by signed changes only.
  */
 import { z } from "zod";
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
@@ -112,7 +112,7 @@ export function applyChanges(
 				const { ticket, declaration } = change;
 				const key = ticketKey(ticket);
 				if (ticket.federationId !== history.federationId)
-					throw invalidChange("its ticket is of another federation");
+					throw invalidChange("its ticket is for another federation");
 				if (history.usedTickets.has(key) || tickets.has(key)) {
 					throw new AlthingError("federation.ticket_used", "This ticket has been used; ask for a new one.");
 				}
@@ -130,7 +130,7 @@ export function applyChanges(
 						`its ticket is for "${ticket.organization}", not "${declaration.organization}"`,
 					);
 				}
-				if (members.some(({ peer }) => peer === author)) throw invalidChange(`${author} is a member already`);
+				if (members.some(({ peer }) => peer === author)) throw invalidChange(`${author} is already a member`);
 				if (members.length >= MAX_MEMBERS)
 					throw invalidChange(`a federation has at most ${MAX_MEMBERS} members`);
 				tickets.add(key);
@@ -141,11 +141,11 @@ export function applyChanges(
 				members = without(members, author, change.joinedVersion);
 				break;
 			case "expel":
-				if (!authorIsMember) throw invalidChange("who asks to expel is not a member");
+				if (!authorIsMember) throw invalidChange("only a member can request an expulsion");
 				members = without(members, change.peer, change.joinedVersion);
 				break;
 			case "rules":
-				if (!authorIsMember) throw invalidChange("who asks to change the rules is not a member");
+				if (!authorIsMember) throw invalidChange("only a member can request a change of the rules");
 				rules = change.rules;
 				break;
 		}
@@ -156,13 +156,13 @@ export function applyChanges(
 function without(members: readonly Member[], peer: PeerId, joinedVersion: number): Member[] {
 	const rest = members.filter((member) => member.peer !== peer || member.joinedVersion !== joinedVersion);
 	if (rest.length === members.length)
-		throw invalidChange(`${peer} is not a member since version ${joinedVersion}`);
+		throw invalidChange(`${peer} has no membership that began in version ${joinedVersion}`);
 	if (rest.length === 0) throw invalidChange("the last member cannot leave; stop the node instead");
 	return rest;
 }
 
 function invalidChange(why: string): AlthingError {
-	return new AlthingError("federation.invalid_change", `The charter cannot be changed so: ${why}.`);
+	return new AlthingError("federation.invalid_change", `The charter change is not valid: ${why}.`);
 }
 
 /** Hex form of a charter hash, as in federation ids. */

@@ -1,4 +1,4 @@
-/** What a charter protects against, in one sentence for operators. */
+/** Summarizes a charter's threat model for operators. */
 import { quorum } from "../../decision/index.ts";
 import { type Charter, corruptionAt, electorateOf } from "./charter.ts";
 import { MAX_MEMBERS } from "./rules.ts";

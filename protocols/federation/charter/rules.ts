@@ -1,4 +1,4 @@
-/** The rules of a federation: what every job and every member keeps to. */
+/** The rules of a federation, which bind every job and member. */
 import { z } from "zod";
 
 /** Members a charter may have: a version names all of them. */
@@ -9,48 +9,88 @@ export const EXACT_DISCLOSURE_RULES = ["allow", "require_approval", "refuse"] as
 export type ExactDisclosureRule = (typeof EXACT_DISCLOSURE_RULES)[number];
 
 export const rulesSchema = z.strictObject({
-	/** Assumed fraction of corrupt members; f = floor(fraction * n). */
 	assumedCorruptFraction: z
 		.number()
 		.min(0)
 		.max(1 / 3)
-		.default(0.2),
-	/** Participants a job needs to begin. */
-	minimumCohort: z.int().min(2).max(MAX_MEMBERS).default(3),
-	/** Fraction of a round's participants that must survive for its sum to be opened. */
-	minimumSurvivorFraction: z.number().gt(0.5).max(1).default(0.8),
+		.default(0.2)
+		.describe(
+			"The fraction of members assumed to be malicious. The federation tolerates f = floor(fraction × members).",
+		),
+	minimumCohort: z
+		.int()
+		.min(2)
+		.max(MAX_MEMBERS)
+		.default(3)
+		.describe("The minimum number of participants that a job needs to start."),
+	minimumSurvivorFraction: z
+		.number()
+		.gt(0.5)
+		.max(1)
+		.default(0.8)
+		.describe("The fraction of a round's participants that must survive for its sum to be revealed."),
 	privacyFloor: z
 		.strictObject({
-			/** Largest epsilon that a job may spend of one data set. */
-			maximumEpsilon: z.number().positive().max(1000).default(8),
-			maximumDelta: z.number().gt(0).lt(1).default(1e-5),
-			/** Privacy mechanisms that jobs may use (privacy.mechanism of a job specification). */
+			maximumEpsilon: z
+				.number()
+				.positive()
+				.max(1000)
+				.default(8)
+				.describe("The maximum epsilon that a job may spend on one dataset."),
+			maximumDelta: z.number().gt(0).lt(1).default(1e-5).describe("The maximum delta that a job may use."),
 			techniques: z
 				.array(z.enum(["distributed_gaussian", "site_gaussian", "none"]))
 				.max(32)
-				.default(["distributed_gaussian", "site_gaussian"]),
-			requireDifferentialPrivacy: z.boolean().default(true),
-			/** `allow` where absent. A default value would change the hash of older charters. */
-			exactDisclosures: z.enum(EXACT_DISCLOSURE_RULES).optional(),
+				.default(["distributed_gaussian", "site_gaussian"])
+				.describe("The values of `privacy.mechanism` that jobs may use."),
+			requireDifferentialPrivacy: z
+				.boolean()
+				.default(true)
+				.describe("Whether jobs without differential privacy are refused."),
+			// No schema default: it would change the hash of existing charters.
+			exactDisclosures: z
+				.enum(EXACT_DISCLOSURE_RULES)
+				.optional()
+				.describe("How members treat a job that reveals exact results. Defaults to `allow`."),
 		})
-		.prefault({}),
+		.prefault({})
+		.describe("The privacy requirements that every job must meet."),
 	dataRequirements: z
 		.strictObject({
-			/** Records that a participant must bring. */
-			minimumRecords: z.int().min(0).default(0),
+			minimumRecords: z
+				.int()
+				.min(0)
+				.default(0)
+				.describe("The minimum number of records that a participant must have."),
 		})
-		.prefault({}),
-	/** The federation's threshold key. Nothing here has a default value: it would change the hash of older charters. */
+		.prefault({})
+		.describe("Requirements on each participant's dataset."),
+	// No schema defaults here: they would change the hash of existing charters.
 	thresholdKey: z
 		.strictObject({
-			/** Members that can use the key together; by default a quorum less those that may be corrupt. */
-			threshold: z.int().min(2).max(MAX_MEMBERS).optional(),
-			/** Days after which all shares are renewed; 30 by default. */
-			refreshDays: z.int().min(1).max(3650).optional(),
-			/** Raised to have another key made: what was sealed to the one before cannot be opened any more. */
-			generation: z.int().min(1).max(1_000_000).optional(),
+			threshold: z
+				.int()
+				.min(2)
+				.max(MAX_MEMBERS)
+				.optional()
+				.describe("The number of members needed to use the key. Defaults to the quorum minus f."),
+			refreshDays: z
+				.int()
+				.min(1)
+				.max(3650)
+				.optional()
+				.describe("The number of days after which all key shares are refreshed. Defaults to 30."),
+			generation: z
+				.int()
+				.min(1)
+				.max(1_000_000)
+				.optional()
+				.describe(
+					"Increase it to generate a new key. Files encrypted to the old key can then no longer be decrypted.",
+				),
 		})
-		.optional(),
+		.optional()
+		.describe("Settings of the federation's threshold key."),
 });
 
 export type Rules = z.infer<typeof rulesSchema>;

@@ -1,6 +1,6 @@
 /**
- * Invitation tickets: a member's signed word that one organization may ask to join, once,
- * until a date. A ticket admits nobody by itself; a quorum does (membership.ts).
+ * Invitation tickets. A member signs a ticket that lets one organization ask to join once, before an expiry
+ * date. Admission still requires a quorum (membership.ts).
  */
 import { multiaddr } from "@multiformats/multiaddr";
 import { z } from "zod";
@@ -78,13 +78,13 @@ export function parseTicket(text: string): Ticket {
 	const body = compact.slice(PREFIX.length);
 	const raw = Uint8Array.from(Buffer.from(body, "base64url"));
 	if (body === "" || Buffer.from(raw).toString("base64url") !== body) {
-		throw badTicket("it is cut off or contains characters that do not belong there");
+		throw badTicket("it is cut off or contains invalid characters");
 	}
 	let decoded: unknown;
 	try {
 		decoded = decodeCanonical(raw, MAX_TEXT);
 	} catch (cause) {
-		throw badTicket("it is incomplete or was changed; copy it again as a whole", cause);
+		throw badTicket("it is incomplete or was changed; copy the whole ticket again", cause);
 	}
 	const parsed = ticketSchema.safeParse(decoded);
 	if (!parsed.success) throw badTicket(issueText(parsed.error));

@@ -1,7 +1,7 @@
 /**
- * Votes from before protocol 2, when a version was certified in one phase: each member had one vote in an attempt, for
- * ever, and a quorum of equal ones was the certificate. Some may still be open where a federation is upgraded. Members
- * show them to each other before they decide on that version in the new way, and honour what was certified.
+ * Legacy votes from before protocol 2, when a quorum of irrevocable votes certified a version in one phase.
+ * Some may still be open when a federation upgrades. Members exchange them before running consensus on that
+ * version, and honor any certificate that they form.
  */
 import { z } from "zod";
 import { equalBytes, fromHex, toHex } from "../../../crypto/encoding/cbor.ts";

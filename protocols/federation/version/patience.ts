@@ -1,8 +1,8 @@
 /**
- * How long a member waits for an iteration of a version's decision to end.
+ * Timeouts for consensus on a charter version.
  *
- * Members may meet only in turns, so two clocks run: one while this member is linked to a quorum, which could decide,
- * and the wall clock, on which absence counts. That one is written down, and may jump.
+ * Members may never be online together, so two clocks run. One counts the time during which this member is
+ * linked to a quorum. The other is the wall clock, which also counts time offline, is persisted and may jump.
  */
 import { ABSENCE_MS, AWAY_LEADER_MS, CHARTER_PATIENCE_MS, DECISION_TICK_MS } from "../constants.ts";
 

@@ -1,4 +1,4 @@
-/** What a version's hash stands for while it is being decided: the charter, and the approvals that its changes need. */
+/** A proposed charter version with the approvals that its changes require, and its validation. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -51,7 +51,7 @@ export function checkProposal(
 	}
 	for (const verdict of counted) {
 		if (!verified.hasVerdict(verdict) && !verifyVerdict(verdict)) {
-			throw invalid(`the approval of ${verdict.member} is not signed by it`);
+			throw invalid(`the approval of ${verdict.member} has an invalid signature`);
 		}
 	}
 	return { charter, approvals: counted };
@@ -127,7 +127,7 @@ function orInvalid<T>(work: () => T): T {
 function invalid(why: string, cause?: unknown): AlthingError {
 	return new AlthingError(
 		"federation.invalid_proposal",
-		`The proposed charter is refused: ${why}`.replace(/\.?$/, "."),
+		`The proposed charter is not valid: ${why}`.replace(/\.?$/, "."),
 		{},
 		{ cause },
 	);

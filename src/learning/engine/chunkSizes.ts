@@ -1,3 +1,4 @@
+/** Chooses the batch sizes for which graphs are compiled. */
 import { exampleValues } from "../gradientCost.ts";
 import type { Model } from "../model.ts";
 

@@ -1,6 +1,6 @@
 /**
- * The compiled graphs of this thread: shared between trainers of one model, the least recently used
- * released when there are too many, all of a model's when its last trainer is closed.
+ * A per-thread LRU cache of compiled graphs. Trainers of the same model share its graphs, which are released
+ * when the last of them closes.
  */
 import type { Session } from "./onnxSession.ts";
 

@@ -1,4 +1,7 @@
-/** The tensor operations on TensorFlow.js, each run at once. Images are channels first, as everywhere in the engine. */
+/**
+ * The tensor operations, executed eagerly on TensorFlow.js. Images are channels first, as everywhere in the
+ * engine.
+ */
 import * as tf from "@tensorflow/tfjs-core";
 import type { ActivationFunction } from "../layers.ts";
 import { averageShares, type Windows } from "../shapes.ts";

@@ -1,3 +1,4 @@
+/** Creates ONNX Runtime sessions with the settings that the clipping bounds assume. */
 import { InferenceSession } from "onnxruntime-node";
 import { disableTelemetry } from "./telemetry.ts";
 import { uninterrupted } from "./uninterrupted.ts";

@@ -1,9 +1,9 @@
 /**
- * Keeps ONNX Runtime from reporting to its makers, and from storing a device id and events for them. It
- * decides once, at the first session of a process.
+ * Disables ONNX Runtime's telemetry, including its stored device id and events. The runtime reads the setting
+ * once, at the first session of a process.
  *
- * Native code sees what the main thread sets, not what a worker does: a program whose workers train calls
- * this before it starts them.
+ * Native code only sees environment variables set on the main thread. A program that trains on workers must
+ * call this before it starts them.
  */
 export function disableTelemetry(): void {
 	process.env.ORT_DISABLE_TELEMETRY = "1";

@@ -40,7 +40,7 @@ async function startTfjs(): Promise<TfjsRuntime> {
 	}
 	throw new AlthingError(
 		"learning.backend_unavailable",
-		"TensorFlow.js starts neither natively nor on WebAssembly: reinstall the packages, or use the onnx backend.",
+		"TensorFlow.js failed to start both natively and on WebAssembly. Reinstall the packages, or use the onnx backend.",
 		{ nativeUnavailable },
 	);
 }

@@ -1,8 +1,8 @@
 /**
- * Calls during which a worker thread must not be terminated. ONNX Runtime's add-on answers that with a C++ exception
- * that nothing catches, and the whole process aborts.
+ * Protects native calls during which a worker thread must not be terminated. ONNX Runtime's add-on would
+ * throw an uncaught C++ exception and abort the process.
  *
- * A thread and its owner share one word: how many such calls are under way, and whether the thread is to end.
+ * A thread and its owner share one word, which holds the number of calls in progress and a termination flag.
  */
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 

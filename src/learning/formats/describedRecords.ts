@@ -1,6 +1,6 @@
 /**
- * What an exported model says of the records that it takes, and of its outputs. With it a file holds the whole
- * way from a record as people have it to an answer in their words and units.
+ * The record schema and output names embedded in an exported model. They let the file accept raw records and
+ * predict in the label's own classes and units.
  */
 import { z } from "zod";
 import { columnsOf, featuresSchema } from "../../data/features/featureColumns.ts";

@@ -1,4 +1,4 @@
-/** Our layers in Keras' vocabulary, which TensorFlow.js' LayersModel speaks, and back. */
+/** Converts layers to and from the Keras representation of a TensorFlow.js LayersModel. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ParameterRole } from "../layerParameters.ts";

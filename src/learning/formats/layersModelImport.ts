@@ -80,7 +80,7 @@ export function importLayersModel({ modelJson, weights }: LayersModelFiles): Tra
 	const task = taskOf(steps.at(-1)?.step);
 	if (task !== "regression") steps.pop();
 	const layers = steps.map(({ step }) => step).filter((step): step is Layer => step !== "softmax");
-	if (layers.length !== steps.length) throw invalid("a softmax stands between its layers");
+	if (layers.length !== steps.length) throw invalid("a softmax is only supported as the last layer");
 	const shape = nodes.find(({ layer }) => layer.config.batch_input_shape !== undefined)?.layer.config
 		.batch_input_shape;
 	const sizes = (shape?.slice(1) ?? []) as number[];
@@ -101,7 +101,7 @@ export function importLayersModel({ modelJson, weights }: LayersModelFiles): Tra
 		0,
 	);
 	if (tensors.map(({ shape: own }) => own.join("x")).join() !== expected.join() || count !== tensors.length)
-		throw invalid("its weights are not those of its layers");
+		throw invalid("its weights do not match its layers");
 	return requireTrainedModel({ model, parameters: joinTensors(tensors.map(({ values }) => values)) });
 }
 
@@ -165,7 +165,7 @@ function residualBlock(nodes: ReadonlyMap<string, Node>, sum: Node): { block: Re
 	if (first === undefined || second === undefined || paths.length !== 2)
 		throw invalid(`layer "${sum.name}" does not add two values`);
 	const from = first.find((name) => second.includes(name));
-	if (from === undefined) throw invalid(`what layer "${sum.name}" adds has no common origin`);
+	if (from === undefined) throw invalid(`the inputs of layer "${sum.name}" have no common origin`);
 	const branches = [first, second]
 		.map((path) => path.slice(0, path.indexOf(from)).reverse())
 		.sort((a, b) => a.length - b.length);
@@ -173,7 +173,7 @@ function residualBlock(nodes: ReadonlyMap<string, Node>, sum: Node): { block: Re
 	const inner = main.flatMap((name) => reads(nodes.get(name)!));
 	const layers = inner.map(({ step }) => step).filter((step) => isInnerLayer(step));
 	if (shortcut.length > 1 || layers.length === 0 || layers.length !== inner.length)
-		throw invalid(`what layer "${sum.name}" adds is no residual block`);
+		throw invalid(`the inputs of layer "${sum.name}" do not form a residual block`);
 	return {
 		block: {
 			step: {
@@ -216,13 +216,13 @@ function tensorsByOwner(
 	let offset = 0;
 	for (const { name, shape } of specs) {
 		const end = offset + 4 * sizeOf(shape);
-		if (end > bytes.length) throw invalid("its weights are fewer than its manifest says");
+		if (end > bytes.length) throw invalid("it has fewer weights than its manifest lists");
 		const [owner = ""] = name.split("/");
 		const values = float32FromBytes(bytes.subarray(offset, end));
 		byOwner.set(owner, [...(byOwner.get(owner) ?? []), { shape, values }]);
 		offset = end;
 	}
-	if (offset !== bytes.length) throw invalid("its weights are more than its manifest says");
+	if (offset !== bytes.length) throw invalid("it has more weights than its manifest lists");
 	return byOwner;
 }
 

@@ -1,7 +1,7 @@
 /**
- * The model card that accompanies an exported model (Mitchell et al. 2019, arXiv:1810.03993): what
- * was trained, by whom, on what, at what cost in privacy, and what the guarantee does not cover.
- * One value, written as JSON for programs and as markdown for people.
+ * The model card of an exported model (Mitchell et al. 2019, arXiv:1810.03993), in JSON and Markdown. It
+ * states what was trained, by whom, on what data, at what privacy cost, and what the guarantee does not
+ * cover.
  */
 
 import { toHex } from "../../../crypto/encoding/cbor.ts";

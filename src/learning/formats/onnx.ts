@@ -1,12 +1,12 @@
 /**
- * Inference models in ONNX, the batch size left open.
+ * Exports and imports ONNX inference models with a dynamic batch size.
  *
- * With a description of its records a model takes them as people have them (onnxRecords.ts), and answers with
- * a value in the label's unit, the probability of the second of two classes, or of each class. Without one, what
- * goes in is `features` [batch, inputs], scaled, and what comes out `predictions` [batch, outputs].
+ * Given a record schema, the model accepts raw records (onnxRecords.ts). It outputs a value in the label's
+ * unit, the probability of the second of two classes, or the probability of each class. Without a schema, the
+ * input is scaled `features` [batch, inputs] and the output is `predictions` [batch, outputs].
  *
- * The file carries both descriptions in its metadata. A file with one is read back exactly; a file of another
- * program is read as a chain of layers (onnxChain.ts).
+ * The metadata holds the model description and the schema, which allows an exact import. Files from other
+ * programs are imported as a chain of layers (onnxChain.ts).
  */
 import {
 	decodeOnnxModel,
@@ -88,7 +88,7 @@ function writeNetwork(writer: ModelWriter, input: string, model: Model, records:
 export function importOnnx(bytes: Uint8Array): TrainedModel {
 	const graph = decodeOnnxModel(bytes);
 	if (graph.nodes.some(({ opType }) => opType.startsWith("TreeEnsemble")))
-		throw invalidOnnx("it holds trees, and jobs go on from networks alone");
+		throw invalidOnnx("it holds trees, and a job can only start from a neural network");
 	const { [MODEL]: model, [RECORDS_KEY]: records } = graph.metadata ?? {};
 	return requireTrainedModel(
 		model === undefined
@@ -112,7 +112,7 @@ function jsonOf(text: string): unknown {
 function recordsOf(text: string): DescribedRecords {
 	const parsed = describedRecordsSchema.safeParse(jsonOf(text));
 	if (parsed.success) return parsed.data;
-	throw invalidOnnx("the description of records in its metadata is none of ours");
+	throw invalidOnnx("the record schema in its metadata is not valid");
 }
 
 /**
@@ -131,13 +131,13 @@ function importDescribed(
 		const tensor = stored.get(prefix + slot.name);
 		if (tensor === undefined) throw invalidOnnx(`the weights ${slot.name} are not stored in it`);
 		const values = weightFromOnnx(model, slot, floatValues(tensor));
-		if (values.length !== slot.length) throw invalidOnnx(`the weights ${slot.name} have another shape`);
+		if (values.length !== slot.length) throw invalidOnnx(`the weights ${slot.name} have the wrong shape`);
 		parameters.set(values, slot.offset);
 	}
 	const expected = networkNodes({ model, parameters }, records, graph.operatorSet);
 	const actual = records === undefined ? graph.nodes : graph.nodes.slice(-expected.length);
 	if (nodesText(expected) !== nodesText(actual)) {
-		throw invalidOnnx("its nodes are not those of the model that its metadata describe");
+		throw invalidOnnx("its nodes do not match the model that its metadata describes");
 	}
 	return { model, parameters };
 }

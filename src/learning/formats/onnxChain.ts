@@ -124,7 +124,7 @@ class ChainReader {
 				return;
 			default:
 				throw invalidOnnx(
-					`operator ${node.opType} is none of Gemm, MatMul, Conv, MaxPool, AveragePool, GlobalAveragePool, Flatten, Relu, Tanh, Sigmoid, Softmax`,
+					`operator ${node.opType} is not one of Gemm, MatMul, Conv, MaxPool, AveragePool, GlobalAveragePool, Flatten, Relu, Tanh, Sigmoid, Softmax`,
 				);
 		}
 	}
@@ -148,7 +148,7 @@ class ChainReader {
 		const [rows = 0, columns = 0] = kernel?.dims ?? [];
 		const units = isTransposed ? rows : columns;
 		if (kernel?.dims.length !== 2 || (isTransposed ? columns : rows) !== fanIn)
-			throw invalidOnnx(`the weights of a layer of ${fanIn} inputs have another shape`);
+			throw invalidOnnx(`the weights of a layer with ${fanIn} inputs have the wrong shape`);
 		const stored = isTransposed ? transposed(kernel.values, kernel.dims, [1, 0]) : kernel.values;
 		const values = this.#rowMajorRows(stored, units);
 		if (bias !== undefined && bias.values.length !== units)
@@ -175,7 +175,7 @@ class ChainReader {
 		const channels = shape[2] ?? 0;
 		const depthwise = group === channels && group > 1 && outputs === channels && inputs === 1;
 		if (kernel === undefined || shape.length !== 3 || (!depthwise && (group !== 1 || inputs !== channels)))
-			throw invalidOnnx("a convolution has groups or weights of another shape");
+			throw invalidOnnx("a convolution has unsupported groups or weights of the wrong shape");
 		const values = transposed(
 			kernel.values,
 			kernel.dims,
@@ -197,7 +197,7 @@ class ChainReader {
 	#pooling(node: OnnxNode, shape: TensorShape): void {
 		const { count_include_pad: includesPadding = 0, ceil_mode: ceil = 0 } = scalars(node);
 		if (shape.length !== 3 || includesPadding !== 0 || ceil !== 0)
-			throw invalidOnnx("a pooling rounds up or counts its padding");
+			throw invalidOnnx("a pooling layer uses ceil_mode or count_include_pad");
 		const poolSize = pairOf(node, "kernel_shape", [1, 1]);
 		const kind = node.opType === "MaxPool" ? "maxPool2d" : "averagePool2d";
 		this.#windowed(node, shape, (padding) => ({

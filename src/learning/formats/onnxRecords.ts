@@ -1,10 +1,9 @@
 /**
- * The way from a record as a file has it to a model's features, as an ONNX graph: what
- * data/features/featureEncoder.ts computes.
+ * Feature encoding (data/features/featureEncoder.ts) as an ONNX graph.
  *
- * Where the schema names its columns, each is an input by that name, [batch, 1]: numbers as floats with NaN for a
- * missing one, everything else as the text of the cell. Otherwise there is one input `features` of numbers by their
- * position. A record that could not be trained on is answered with NaN.
+ * If the schema names its columns, each column is a [batch, 1] input of that name. Numbers are floats with
+ * NaN for a missing value, and all other columns are strings. Otherwise the graph has one numeric input,
+ * `features`. A record that training would reject yields NaN.
  */
 import { columnsOf, type Features } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../data/features/featureEncoder.ts";

@@ -1,4 +1,4 @@
-/** Writes down an ONNX graph: nodes in their order, constants, and names for what passes between them. */
+/** Builds an ONNX graph from nodes, constants and generated value names. */
 import {
 	doubleTensor,
 	floatTensor,

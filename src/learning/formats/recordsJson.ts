@@ -1,6 +1,6 @@
 /**
- * For files that hold weights alone: how a record becomes a model's inputs and its outputs an answer, in the same
- * figures as data/features/featureEncoder.ts, for whoever computes it elsewhere.
+ * Describes feature encoding (data/features/featureEncoder.ts) and output decoding as JSON, for formats that
+ * only hold weights.
  */
 import { wordsOf } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder, rangeOf } from "../../data/features/featureEncoder.ts";

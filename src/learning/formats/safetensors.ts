@@ -51,13 +51,14 @@ export function importSafetensors(file: Uint8Array): TrainedModel {
 	}
 	const json = parseJson(new TextDecoder().decode(file.subarray(8, 8 + headerBytes)));
 	const header = headerSchema.safeParse(json);
-	if (!header.success) throw invalid(`its header is not one of ours (${header.error.issues[0]?.message})`);
+	if (!header.success)
+		throw invalid(`its header is not that of an Althing model (${header.error.issues[0]?.message})`);
 	const { __metadata__: metadata, ...tensors } = header.data;
 	const model = parseModel(parseJson(metadata.model));
 	const data = file.subarray(8 + headerBytes);
 	const layout = parameterLayout(model);
 	if (data.length !== 4 * parameterCount(model) || Object.keys(tensors).length !== layout.length) {
-		throw invalid("its tensors are not those of the model it names");
+		throw invalid("its tensors do not match the model in its metadata");
 	}
 	const parameters = new Float32Array(parameterCount(model));
 	for (const { name, shape, offset, length } of layout) {
@@ -66,7 +67,7 @@ export function importSafetensors(file: Uint8Array): TrainedModel {
 		const fits =
 			tensor?.shape.length === shape.length && shape.every((size, axis) => tensor.shape[axis] === size);
 		if (!fits || end - start !== 4 * length || end > data.length)
-			throw invalid(`tensor ${name} is missing or misshapen`);
+			throw invalid(`tensor ${name} is missing or has the wrong shape`);
 		parameters.set(float32FromBytes(data.subarray(start, end)), offset);
 	}
 	return requireTrainedModel({ model, parameters });

@@ -25,7 +25,7 @@ export function requireTrainedModel(trained: TrainedModel): TrainedModel {
 	if (!allFinite(trained.parameters)) {
 		throw new AlthingError(
 			"learning.not_finite",
-			"The model has parameters that are not finite; it is of no use.",
+			"The model is unusable because some of its parameters are not finite.",
 		);
 	}
 	return trained;
@@ -47,6 +47,6 @@ export function requireLayers({ tensors }: Model): void {
 	if (tensors === undefined) return;
 	throw new AlthingError(
 		"learning.computed_elsewhere",
-		"What this network computes is known to the organizations' own trainers alone: export its weights (`--format safetensors`), or export the network from there.",
+		"This network is defined by the organizations' own trainers, so the node only has its weights. Export them with `--format safetensors`, or export the network from the trainer.",
 	);
 }

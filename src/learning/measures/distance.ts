@@ -1,4 +1,7 @@
-/** How far a model is from another, usually from the same one trained without privacy: by what both say of the same records. */
+/**
+ * The distance between two models' predictions on the same records, typically a private model and its
+ * non-private baseline.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Predictions, predictedClass, probabilityOf, requirePredictions } from "./predictions.ts";
 
@@ -20,7 +23,7 @@ export function distance(model: Predictions, reference: Predictions): Distance {
 	if (classes !== reference.classes || rows !== reference.labels.length) {
 		throw new AlthingError(
 			"analysis.bad_predictions",
-			"Two models are compared on the same records and classes.",
+			"Two models can only be compared on the same records and classes.",
 		);
 	}
 	let [apart, differing, lost] = [0, 0, 0];

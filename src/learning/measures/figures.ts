@@ -1,4 +1,4 @@
-/** What a tally says of a model, exact or noised: measures, gaps and distance, each with its interval. */
+/** Derives metrics, fairness gaps and distances, with confidence intervals, from an exact or noisy tally. */
 import type { Distance } from "./distance.ts";
 import { binnedAuc } from "./ranking.ts";
 import {

@@ -1,4 +1,4 @@
-/** How good predictions are, exactly. The definitions are scikit-learn's. */
+/** Exact evaluation metrics, with scikit-learn's definitions. */
 import { classMeasuresOf, type Measures } from "./figures.ts";
 import { type Predictions, requirePredictions } from "./predictions.ts";
 import { exactAuc } from "./ranking.ts";

@@ -1,4 +1,4 @@
-/** What a model says of records, beside their labels: all that a measure needs, whatever the model. */
+/** Predictions and labels in the model-independent form that all metrics use. */
 import { AlthingError } from "../../../crypto/error.ts";
 
 export interface Predictions {
@@ -44,7 +44,7 @@ export function requirePredictions(predictions: Predictions): void {
 		const label = labels[row]!;
 		if (!Number.isFinite(label)) throw refusal("a label is not a number");
 		if (classes > 0 && !(Number.isInteger(label) && label >= 0 && label < classes)) {
-			throw refusal(`a label is none of the ${classes} classes`);
+			throw refusal(`a label is not one of the ${classes} classes`);
 		}
 	}
 }

@@ -1,4 +1,4 @@
-/** What runs that differ in their seeds say together: Student's intervals, at 95 %. */
+/** Summarizes runs with different seeds by 95% Student's t intervals. */
 import { AlthingError } from "../../../crypto/error.ts";
 
 export interface OverSeeds {
@@ -14,7 +14,10 @@ export interface OverSeeds {
 export function overSeeds(values: readonly number[]): OverSeeds {
 	const seeds = values.length;
 	if (seeds === 0 || !values.every(Number.isFinite)) {
-		throw new AlthingError("analysis.no_runs", "A mean over seeds needs runs, each with a finite result.");
+		throw new AlthingError(
+			"analysis.no_runs",
+			"A mean over seeds needs at least one run, and every result must be finite.",
+		);
 	}
 	const mean = values.reduce((sum, value) => sum + value) / seeds;
 	if (seeds === 1) return { mean, standardDeviation: 0, seeds, interval: undefined };

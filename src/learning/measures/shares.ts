@@ -1,4 +1,7 @@
-/** Shares and means with intervals that cover both the sampling of records and the noise in their sums. */
+/**
+ * Proportions and means, with confidence intervals that cover both sampling error and differential privacy
+ * noise.
+ */
 import { normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";
 
 /** The interval is at 95 %, for the population that the records were drawn from. */

@@ -1,4 +1,4 @@
-/** Passes over all parameters, with vector instructions (passes.wat): as plain loops they are a fifth of a dense step. */
+/** SIMD passes over all parameters (passes.wat). As plain loops they would take a fifth of a dense step. */
 import { type WasmGlobal, wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
 import type { Vector } from "../../privacy/values.ts";
 import { PASSES_KERNEL } from "./passesBytes.ts";

@@ -96,7 +96,7 @@ describe("keystore", () => {
 		await mkdir(directory, { mode: 0o700 });
 		await writeFile(join(directory, "rpc-tokens.json"), "{}");
 		// A new one would not open what the node has stored.
-		await missing(/put back the copy/);
+		await missing(/put back your copy/);
 		await createKeystore({ directory, passphrase, cost });
 		const file = join(directory, "keystore");
 		const bytes = await readFile(file);

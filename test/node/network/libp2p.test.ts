@@ -241,7 +241,7 @@ it("speaks over WebSocket, encrypted alike", async () => {
 	await connected(b, [a.self]);
 	a.onRequest("echo", (_, packet) => packet);
 	expect(string((await b.request(a.self, "echo", { body: bytes("ws") })).body)).toBe("ws");
-	expect(b.status().notes.join()).toContain("not be dialled");
+	expect(b.status().notes.join()).toContain("not be dialed");
 });
 
 it("reaches a member that cannot be dialled through a relay", async () => {

@@ -278,7 +278,7 @@ it("does not begin anew where the disk has lost the organization's own model", (
 	const [options] = new GossipSimulation().options;
 	const { record, blob } = standsAt(3, new Uint8Array(4 * LENGTH));
 	const promises = [record];
-	expect(() => new GossipJob({ ...options!, promises })).toThrow(/nobody else has it/);
+	expect(() => new GossipJob({ ...options!, promises })).toThrow(/no other node has a copy/);
 	const stored = new Map([[toHex(sha256(blob!)), blob!]]);
 	expect(new GossipJob({ ...options!, promises, stored }).round).toBe(3);
 });

@@ -163,7 +163,7 @@ describe("refusals", () => {
 			"a block that changes the shape",
 			undefined,
 			[{ kind: "residual", layers: [DENSE] }],
-			"let it have a projection",
+			"give it a projection",
 		],
 		[
 			"a projection of a sequence",

@@ -1,4 +1,4 @@
-/** Addresses of peers, remembered between starts in `peerstore/`. */
+/** Persists peer addresses across restarts in `peerstore/`. */
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { LevelDatastore } from "datastore-level";
@@ -28,12 +28,12 @@ export async function openAddressBook(dataDirectory: string, log: NetworkLog): P
 		if (kind === "disk") {
 			throw new AlthingError(
 				"network.store_unreadable",
-				`Cannot use the address book in ${path}: ${reason}. Mend the disk, its free space or its permissions, then start the node again.`,
+				`Cannot use the address book in ${path}: ${reason}. Check the disk, its free space and its permissions, then restart the node.`,
 				{ path },
 				{ cause },
 			);
 		}
-		log.warn({ path, reason }, "the address book was damaged: it begins anew");
+		log.warn({ path, reason }, "the address book was damaged and has been reset");
 		await rm(path, { recursive: true });
 		return await open(path);
 	}

@@ -1,3 +1,4 @@
+/** Multiaddr helpers, listen errors and reachability diagnostics. */
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
@@ -70,17 +71,17 @@ export function reachabilityNotes(addresses: readonly string[], options: Network
 	const notes: string[] = [];
 	const relayed = addresses.some((address) => address.includes("/p2p-circuit"));
 	const direct = addresses.filter((address) => !address.includes("/p2p-circuit"));
-	if (direct.length === 0) notes.push("No listen address: this site can dial others but not be dialled.");
+	if (direct.length === 0) notes.push("No listen address: this node can dial others but cannot be dialed.");
 	else if (direct.every((address) => /\/ip4\/127\.|\/ip6\/::1\//.test(address))) {
-		notes.push("Only loopback addresses: other machines cannot dial this site.");
+		notes.push("Only loopback addresses: other machines cannot dial this node.");
 	} else if (
 		direct.every((address) => /\/ip4\/(127\.|10\.|192\.168\.|172\.(1[6-9]|2\d|3[01])\.)/.test(address))
 	) {
-		notes.push("Only private addresses: sites outside this network need a port forward, or a relay.");
+		notes.push("Only private addresses: nodes outside this network need port forwarding or a relay.");
 	}
 	if ((options.relay?.use ?? []).length > 0) {
 		notes.push(
-			relayed ? "Reachable through a relay." : "A relay is configured but has given no reservation yet.",
+			relayed ? "Reachable through a relay." : "A relay is configured but has not granted a reservation yet.",
 		);
 	}
 	if (options.relay?.serve === true) notes.push("Relays for other members.");

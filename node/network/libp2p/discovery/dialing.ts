@@ -1,3 +1,4 @@
+/** Dials a peer's addresses sequentially. */
 import type { Connection } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
 import type { Node } from "../config.ts";

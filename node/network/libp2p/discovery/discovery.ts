@@ -1,3 +1,4 @@
+/** Peer discovery through the federation's private Kademlia DHT. */
 import type { AbortOptions, PeerId as Libp2pPeerId, PeerInfo } from "@libp2p/interface";
 import type { KadDHT } from "@libp2p/kad-dht";
 import type { CID } from "multiformats/cid";

@@ -1,4 +1,7 @@
-/** When the DHT is asked. A query opens a stream to each peer on its way, so none is made that can bring no news. */
+/**
+ * Schedules DHT searches. A query opens a stream to every peer on its path, so the node only searches when it
+ * could learn something.
+ */
 import type { Discovery } from "./discovery.ts";
 
 /** For peers that appear together. */

@@ -1,3 +1,4 @@
+/** A libp2p datastore that bounds what non-members can make this node store. */
 import { peerIdFromCID } from "@libp2p/peer-id";
 import { BaseDatastore } from "datastore-core/base";
 import { type Datastore, Key, type KeyQuery, type Pair, type Query } from "interface-datastore";

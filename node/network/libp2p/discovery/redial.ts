@@ -1,3 +1,4 @@
+/** Reconnects to members with exponential backoff. */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 
 const FIRST_DELAY_MS = 150;

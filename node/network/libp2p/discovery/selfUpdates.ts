@@ -1,6 +1,7 @@
 /**
- * Tells connected peers when this node's addresses or protocols have changed. By itself libp2p also tells them a second
- * after every start, with a stream and a signed record for each, what they were told when they connected.
+ * Notifies connected peers when this node's addresses or protocols change. libp2p's automatic push would also
+ * repeat unchanged information one second after every start, at the cost of a stream and a signed record per
+ * peer.
  */
 import type { Node } from "../config.ts";
 

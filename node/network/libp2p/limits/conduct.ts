@@ -1,3 +1,4 @@
+/** Per-peer rate limits, fault scores and temporary bans. */
 import type { Counter } from "prom-client";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { NetworkLimits, NetworkLog, PeerClass } from "../options.ts";
@@ -75,7 +76,7 @@ export class Conduct {
 	fault(peer: PeerId, code: string, points: number): void {
 		this.#faults += 1;
 		this.#counter?.inc({ code });
-		this.#log.warn({ peer, code, points }, "peer broke a network rule");
+		this.#log.warn({ peer, code, points }, "peer violated a network limit or protocol rule");
 		const now = this.#nowMs();
 		if (points <= PARDON && this.#record(peer).pardon.take(points, now)) return;
 		for (const [other, until] of this.#bannedUntilMs) if (until <= now) this.#bannedUntilMs.delete(other);

@@ -1,3 +1,4 @@
+/** Per-peer traffic accounting. */
 import type { MultiaddrConnection } from "@libp2p/interface";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 

@@ -1,4 +1,4 @@
-/** Acknowledgements that nobody is waiting for leave together, so that a message does not cost a second one. */
+/** Batches non-urgent acknowledgments, so that each message does not cost a second one. */
 import { encodeFrame, FRAME } from "../wire/frames.ts";
 
 /** Far below the time after which a sender gives a message up. */

@@ -1,3 +1,4 @@
+/** The hello and refusal messages of the link handshake. Every protocol version must be able to read them. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";

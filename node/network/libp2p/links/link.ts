@@ -1,3 +1,4 @@
+/** The client side of a control stream: requests, acknowledgments and liveness checks. */
 import type { Connection } from "@libp2p/interface";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
@@ -94,7 +95,7 @@ export class Link {
 						fail(refusedLink(readRefusal(frame.body), deps.hello()));
 						return;
 					}
-					if (frame.type !== FRAME.helloAnswer) throw malformed("something else than a hello");
+					if (frame.type !== FRAME.helloAnswer) throw malformed("something other than a hello");
 					const remote = readHello(frame.body, deps.hello());
 					timeout.removeEventListener("abort", onTimeout);
 					link = new Link(connection, wire, remote, pending, deps);
@@ -251,7 +252,7 @@ export class Link {
 export function unreachable(peer: PeerId, why: string, cause?: unknown): AlthingError {
 	return new AlthingError(
 		"network.unreachable",
-		`${peer} cannot be reached: ${why}. Check its address and that its daemon runs.`,
+		`${peer} cannot be reached: ${why}. Check its address and that its node is running.`,
 		{ peer },
 		{ cause },
 	);

@@ -1,3 +1,4 @@
+/** Tracks the versions of peers and reports which side must upgrade. */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { PeerState } from "../../port.ts";
 import { upgradeNotes } from "../../upgrades.ts";

@@ -1,4 +1,4 @@
-/** The frames that wait to leave on one link: channels share it evenly, and each may hold so much. */
+/** The send queue of a link. Channels share it fairly, and each has a bounded backlog. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { FairQueue } from "../../../workers/fairQueue.ts";
 
@@ -27,7 +27,7 @@ export class SendQueue {
 		if (waiting > 0 && waiting + frame.length > MAX_CHANNEL_BYTES) {
 			throw new AlthingError(
 				"network.busy",
-				`${waiting} bytes on "${channel}" wait for this peer to take them; send again later.`,
+				`${waiting} bytes on "${channel}" are already queued for this peer. Try again later.`,
 				{ channel, waiting },
 			);
 		}

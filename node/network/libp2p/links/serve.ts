@@ -1,3 +1,6 @@
+/**
+ * The server side of a control stream: checks incoming messages and requests and dispatches them to handlers.
+ */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection, Stream } from "@libp2p/interface";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -154,7 +157,7 @@ export class ControlServer {
 				this.#request(peer, peerClass, frame, wire).catch((error) => wire.abort(error));
 				return;
 			default:
-				throw malformed(`a control frame of type ${frame.type} where a question was expected`);
+				throw malformed(`a control frame of type ${frame.type} where a request or message was expected`);
 		}
 	}
 
@@ -244,7 +247,7 @@ export class ControlServer {
 				return readInlinePayload(frame.body, this.#deps.limits.maxBlobBytes);
 		} catch {
 			this.#deps.conduct.fault(peer, "network.malformed", FAULT_POINTS.serious);
-			throw malformed("a name or a payload that is not one");
+			throw malformed("an invalid name or payload");
 		}
 		if (frame.transfer === "") return { body: frame.body };
 		const blob = this.#deps.payloads.claim(peer, frame.transfer);

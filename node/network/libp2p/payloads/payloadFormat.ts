@@ -1,3 +1,4 @@
+/** Wire format and deadlines of payload transfers. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { malformed } from "../wire/frames.ts";

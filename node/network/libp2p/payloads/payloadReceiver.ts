@@ -1,3 +1,4 @@
+/** Receives large payloads with bounded memory and resumes interrupted transfers. */
 import { createHash, type Hash } from "node:crypto";
 import type { Connection, Stream } from "@libp2p/interface";
 import { equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";

@@ -1,3 +1,4 @@
+/** Sends large payloads with flow control and retries. */
 import { createHash } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection } from "@libp2p/interface";
@@ -105,7 +106,7 @@ export class PayloadSender {
 			await wire.write(encodeHeader(offer.length, offer.sha256, answer.have > 0), deadline);
 			await wire.write(blob.subarray(answer.have), deadline);
 			if (readVerdict(await frames.next(deadline)).kind === "corrupt") {
-				throw new AlthingError("network.corrupt", "The receiver got other bytes than were sent.");
+				throw new AlthingError("network.corrupt", "The payload was corrupted in transit.");
 			}
 			await wire.close();
 		} catch (error) {
@@ -142,7 +143,7 @@ function asAlthingError(error: unknown, peer: PeerId): AlthingError {
 	return new AlthingError(
 		timedOut ? "network.timeout" : "network.unreachable",
 		timedOut
-			? `The payload to ${peer} was not granted or not taken in time.`
+			? `The payload to ${peer} was not accepted or received in time.`
 			: `The payload to ${peer} could not be delivered: the link broke ${ATTEMPTS} times.`,
 		{ peer },
 		{ cause: error },

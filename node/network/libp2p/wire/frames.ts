@@ -1,3 +1,4 @@
+/** Encoding, decoding and length-prefix framing of control frames. */
 import { fromHex, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { MAX_MESSAGE_BYTES, type Packet } from "../../port.ts";
@@ -108,7 +109,10 @@ function uint32At(bytes: Uint8Array, at: number): number {
 }
 
 export function malformed(what: string): AlthingError {
-	return new AlthingError("network.malformed", `The peer sent ${what}; it is faulty or of another version.`);
+	return new AlthingError(
+		"network.malformed",
+		`The peer sent ${what}. It is faulty or runs a different version.`,
+	);
 }
 
 /** Cuts a byte stream into length-prefixed frames; holds at most one incomplete frame. */

@@ -1,3 +1,4 @@
+/** Protocol ids, topics and DHT keys derived from the federation id. */
 import { CID } from "multiformats/cid";
 import * as Digest from "multiformats/hashes/digest";
 import { AlthingError } from "../../../../crypto/error.ts";

@@ -1,3 +1,4 @@
+/** Framing and backpressure on top of a libp2p stream. */
 import type { Stream } from "@libp2p/interface";
 import { FrameCutter } from "./frames.ts";
 

@@ -1,4 +1,7 @@
-/** Whether ONNX Runtime has kernels for blocks of channels on this processor. It tells only by computing. */
+/**
+ * Detects, by a trial computation, whether ONNX Runtime has channel-blocked (NCHWc) kernels for this
+ * processor.
+ */
 import { Tensor } from "onnxruntime-node";
 import type { LayerOf } from "../../layers.ts";
 import { sizeOf } from "../../shapes.ts";

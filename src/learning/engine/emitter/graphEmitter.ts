@@ -1,4 +1,4 @@
-/** The tensor operations as ONNX nodes: what a program computes becomes a graph to compile. */
+/** The tensor operations as ONNX nodes, which turns a program into a graph. */
 import type { ActivationFunction } from "../../layers.ts";
 import { averageShares, type Windows } from "../../shapes.ts";
 import {

@@ -1,3 +1,4 @@
+/** Forward pass, backward pass and per-example gradients of convolutions. */
 import { ghostIsCheaper } from "../../gradientCost.ts";
 import type { LayerOf } from "../../layers.ts";
 import { type Windows, windowsOf } from "../../shapes.ts";

@@ -1,3 +1,4 @@
+/** Forward pass, backward pass and ghost norm of dense layers. */
 import type { LayerOf } from "../../layers.ts";
 import type { LayerContext, LayerPass } from "./layerRule.ts";
 

@@ -1,3 +1,4 @@
+/** Forward pass and per-example gradients of embeddings. */
 import type { LayerOf } from "../../layers.ts";
 import type { LayerContext, LayerPass } from "./layerRule.ts";
 

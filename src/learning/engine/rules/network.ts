@@ -1,4 +1,4 @@
-/** Passes of single layers, of layers one after the other, and of residual blocks. */
+/** Composes the passes of single layers into sequences and residual blocks. */
 import { parameterTensors } from "../../layerParameters.ts";
 import type { Layer, LayerOf } from "../../layers.ts";
 import { chainShapes, projectionOf, type TensorShape } from "../../shapes.ts";

@@ -1,4 +1,7 @@
-/** The two ways to the norms and sums of per-example gradients where an example has many positions. */
+/**
+ * Per-example gradient norms and clipped sums for layers that act at many positions, by instantiation or by
+ * ghost clipping.
+ */
 import { ghostIsCheaper, type KernelSize } from "../../gradientCost.ts";
 import { sizeOf } from "../../shapes.ts";
 import type { TensorOperations } from "../operations.ts";

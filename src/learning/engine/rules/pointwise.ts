@@ -1,4 +1,4 @@
-/** Layers that treat each value by itself. */
+/** Elementwise layers: activations and dropout. */
 import type { LayerOf } from "../../layers.ts";
 import type { TensorOperations } from "../operations.ts";
 import { fromRows } from "./images.ts";

@@ -144,7 +144,7 @@ describe("onnx import", () => {
 		["another operator", graph({ nodes: [onnxNode("Erf", ["x"], "y")] }), "operator Erf"],
 		["a branch", graph({ nodes: [onnxNode("Relu", ["w"], "y")] }), "chain"],
 		["no way to the output", graph({ outputs: [{ name: "q", shape: [] }] }), "output"],
-		["weights of another shape", graph({ nodes: [onnxNode("Gemm", ["x", "w"], "y")] }), "another shape"],
+		["weights of another shape", graph({ nodes: [onnxNode("Gemm", ["x", "w"], "y")] }), "wrong shape"],
 		["missing weights", graph({ nodes: [onnxNode("Gemm", ["x", "v"], "y")] }), "not stored"],
 		[
 			"a scaled Gemm",
@@ -249,7 +249,7 @@ describe("safetensors", () => {
 			() => withHeader({ ...header(), "layers.0.kernel": { ...header()["layers.0.kernel"], dtype: "F16" } }),
 		],
 		[
-			"another shape",
+			"wrong shape",
 			() => withHeader({ ...header(), "layers.0.kernel": { ...header()["layers.0.kernel"], shape: [7, 5] } }),
 		],
 		[

@@ -77,7 +77,7 @@ describe("exact measures", () => {
 		});
 		expect(() => measure({ classes: 2, labels: [], outputs: [] })).toThrow("there are none");
 		expect(() => measure({ classes: 3, labels: [0], outputs: [1] })).toThrow("needs 3 outputs");
-		expect(() => measure({ classes: 2, labels: [2], outputs: [1] })).toThrow("none of the 2 classes");
+		expect(() => measure({ classes: 2, labels: [2], outputs: [1] })).toThrow("not one of the 2 classes");
 		expect(() => overSeeds([1, Number.NaN])).toThrow("finite");
 	});
 });
