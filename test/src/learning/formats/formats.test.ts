@@ -249,7 +249,7 @@ describe("safetensors", () => {
 			() => withHeader({ ...header(), "layers.0.kernel": { ...header()["layers.0.kernel"], dtype: "F16" } }),
 		],
 		[
-			"wrong shape",
+			"another shape",
 			() => withHeader({ ...header(), "layers.0.kernel": { ...header()["layers.0.kernel"], shape: [7, 5] } }),
 		],
 		[
