@@ -31,13 +31,16 @@ export interface Timer {
 	readonly afterMs: number | null;
 }
 
-/** A heavy computation (more than about 5 ms) for the worker pool; answered through `completed(id, result)`. */
+/**
+ * A computation of more than about 5 ms, for the worker pool. Its result arrives through `completed(id,
+ * result)`.
+ */
 export interface Work<Task> {
 	readonly id: string;
 	readonly task: Task;
 }
 
-/** Misbehaviour of a peer that the machine can name; `evidence` is portable where `proof` is true. */
+/** Misbehavior attributed to a peer. If `proof` is true, third parties can verify `evidence`. */
 export interface Fault {
 	readonly peer: PeerId;
 	/** Dotted code, e.g. `aggregation.equivocation`. */
@@ -48,12 +51,12 @@ export interface Fault {
 	readonly evidence?: readonly Uint8Array[] | undefined;
 }
 
-/** What a step asks of the driver. Absent fields mean nothing of that kind. */
+/** The actions that one step requests from the driver. */
 export interface Effects<Message, Task, Output, Promise_ = Uint8Array> {
 	readonly send?: readonly Outgoing<Message>[] | undefined;
 	readonly setTimer?: readonly Timer[] | undefined;
 	readonly work?: readonly Work<Task>[] | undefined;
-	/** Promises to write durably before the sends of this step leave. */
+	/** Write-ahead records that must be durable before this step's messages are sent. */
 	readonly persist?: readonly Promise_[] | undefined;
 	readonly faults?: readonly Fault[] | undefined;
 	/** Progress and results, in order. */
@@ -73,11 +76,11 @@ export interface Machine<Message, Task, Result, Output, Promise_ = Uint8Array> {
 	completed(workId: string, result: Result | Error, nowMs: number): Effects<Message, Task, Output, Promise_>;
 }
 
-/** A promise for the journal; `blob` must be stored under its hash before the record is written. */
+/** A write-ahead record. `blob` must be stored under its hash before the record is written. */
 export interface PersistedStep<Blob extends ByteParts = Uint8Array> {
 	readonly record: Uint8Array;
 	readonly blob?: Blob | undefined;
-	/** Nobody uses the blob's bytes once it is stored: their memory can be given back. */
+	/** Whether the blob's memory may be released once it is stored. */
 	readonly isBlobSpent?: boolean | undefined;
 }
 

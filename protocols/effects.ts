@@ -34,7 +34,10 @@ export class EffectCollector<Message, Task, Output, Promise_> {
 		this.#faults.push(fault);
 	}
 
-	/** Reads a part of what a peer sent. @returns undefined when it cannot be read, which is the peer's fault */
+	/**
+	 * Decodes part of a peer's message.
+	 * @returns undefined, after recording a fault, if decoding fails
+	 */
 	read<T>(from: PeerId, decode: () => T): T | undefined {
 		try {
 			return decode();

@@ -1,11 +1,11 @@
-/** Turns after the last news in which gossip keeps its full pace. */
+/** The number of turns after a change during which gossip runs at full rate. */
 const LIVELY_TURNS = 6;
-/** After that, one peer is told in so many turns. */
+/** After that, the node contacts one peer every this many turns. */
 const QUIET_TURNS = 6;
 
 /**
- * Slows down the comparing of states while nothing changes, after Trickle (RFC 6206). News spreads as fast as ever:
- * whoever learns it takes up the full pace.
+ * Slows anti-entropy gossip while nothing changes, similar to Trickle (RFC 6206). A node that learns of a
+ * change returns to the full rate.
  */
 export class GossipPace {
 	#version: number | undefined;

@@ -2,7 +2,7 @@
 import type { PeerId } from "./contract.ts";
 
 export const STEPS = [
-	// Of a secure sum, in order.
+	// Steps of secure aggregation, in order.
 	"keys",
 	"shares",
 	"input",
@@ -24,15 +24,15 @@ export type Step = (typeof STEPS)[number];
 
 export interface Wait {
 	readonly step: Step;
-	/** From whom this node lacks something; itself, while it works. */
+	/** The peers that this node is waiting for, or the node itself while it computes. */
 	readonly awaited: readonly PeerId[];
-	/** Who collects the step's answers, and alone sees whose are missing. */
+	/** The participant that collects this step's responses. Only it knows which are missing. */
 	readonly coordinator?: PeerId | undefined;
-	/** Who is asked to contribute, where that need not be every participant. */
+	/** The participants asked to contribute, if not all are. */
 	readonly invited?: readonly PeerId[] | undefined;
-	/** Those of them who are still in, once that is fixed. */
+	/** The invited participants that remain, once that set is fixed. */
 	readonly remaining?: readonly PeerId[] | undefined;
-	/** That is worked on, where the one before it need not be certified yet. */
+	/** The round in progress. The previous one may not be certified yet. */
 	readonly round?: number | undefined;
 	/** When the round began here, by the machine's clock. */
 	readonly sinceMs?: number | undefined;

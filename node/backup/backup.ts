@@ -21,20 +21,20 @@ import { leaveBackupNote } from "./backupNotes.ts";
 
 export const SEALED = "sealed";
 const CONFIGURATION = "node.yaml";
-/** The journal's newest records move to its archive every few hundred KiB: one more look is nearly always enough. */
+/** The journal is archived every few hundred KiB, so one retry is almost always enough. */
 const MAX_TRIES = 20;
 
 export interface BackupMade {
 	readonly directory: string;
-	/** ISO time: what the node did later is not in it. */
+	/** ISO 8601 time of the backup. */
 	readonly takenAt: string;
 	readonly sizeBytes: number;
-	/** Whether the node's audit log will tell of it. */
+	/** Whether the node's audit log will record the backup. */
 	readonly isLogged: boolean;
 }
 
 /**
- * Copies the node of a data directory into a new directory, which is there whole or not at all.
+ * Atomically copies a node's data directory into a new backup directory.
  * @param nowMs wall clock
  * @throws AlthingError `backup.exists`, `backup.nothing_there`, `backup.unfinished_upgrade`
  */
@@ -71,7 +71,7 @@ export async function backUp(dataDirectory: string, to: string, nowMs = Date.now
 		await copyJournal(store, join(unfinished, SEALED));
 		await copyIfThere(join(store, "version.json"), join(unfinished, SEALED, "version.json"));
 		await copyIfThere(join(dataDirectory, CONFIGURATION), join(unfinished, CONFIGURATION));
-		// After the journal, which names them: the node adds blobs before it speaks of them.
+		// Copy blobs after the journal: the node writes a blob before any record that refers to it.
 		await copyBlobs(join(store, "blobs"), join(unfinished, SEALED, "blobs"));
 		const facts = { format: "althing-backup", version: 1, takenAt, software: VERSION };
 		await writeFile(join(unfinished, BACKUP_FILE), `${JSON.stringify(facts, null, "\t")}\n`, { mode: 0o600 });
@@ -87,8 +87,8 @@ export async function backUp(dataDirectory: string, to: string, nowMs = Date.now
 }
 
 /**
- * The newest records and their archive, as a crash might have left them: a torn end, or records in both, is
- * what every start mends. Records that moved while they were copied could be in neither: then once more.
+ * Copies the journal and its archive. Startup repairs a torn tail or records that appear in both. Records
+ * archived during the copy could appear in neither, so the copy is then retried.
  */
 async function copyJournal(store: string, to: string): Promise<void> {
 	const journal = join(store, "journal");
@@ -104,7 +104,7 @@ async function copyJournal(store: string, to: string): Promise<void> {
 	);
 }
 
-/** Each is whole from the moment it has its name; one that is removed meanwhile is not needed. */
+/** Blobs are written atomically, and one that is deleted during the copy is not needed. */
 async function copyBlobs(from: string, to: string): Promise<void> {
 	for (const entry of await readdir(from, { recursive: true, withFileTypes: true })) {
 		if (!entry.isFile() || !/^[0-9a-f]+$/.test(entry.name)) continue;

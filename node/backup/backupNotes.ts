@@ -9,7 +9,7 @@ import type { FactsOf } from "../../src/audit/entry.ts";
 
 const NOTE = /^backup-made\.(\d{1,14})\.(\d{1,15})$/;
 
-/** @returns false where the directory takes no file, as a read-only snapshot or a full disk: the backup stands */
+/** @returns false if the directory is read-only or full; the backup is still valid */
 export function leaveBackupNote(
 	dataDirectory: string,
 	{ takenAt, sizeBytes }: FactsOf<"backup.made">,
@@ -21,9 +21,9 @@ export function leaveBackupNote(
 	);
 }
 
-/** Oldest first; each is removed once the reader has asked for the next. */
+/** Yields the markers, oldest first. Each is deleted when the caller requests the next. */
 export async function* backupNotes(dataDirectory: string): AsyncGenerator<FactsOf<"backup.made">, void> {
-	// Notes that cannot be listed now, as for want of file descriptors, are there the next time.
+	// If listing fails, for example for lack of file descriptors, the next call finds the markers.
 	for (const name of (await readdir(dataDirectory).catch(() => [])).sort()) {
 		const [, takenMs, sizeBytes] = NOTE.exec(name) ?? [];
 		if (takenMs === undefined) continue;

@@ -23,7 +23,10 @@ import { ENTRY_KIND, MARK_KIND } from "../store/auditLog/tiles.ts";
 import { openStore, rewriteStore, type Store } from "../store/index.ts";
 import { SEALED } from "./backup.ts";
 
-/** What belongs to the organization rather than to its membership: data sets, models, and what paid for them. */
+/**
+ * Collections that belong to the organization rather than its membership: datasets, models and privacy
+ * spending.
+ */
 const KEPT_COLLECTIONS: ReadonlySet<string> = new Set([
 	"budgets",
 	"datasets",
@@ -49,15 +52,15 @@ const manifestSchema = z.object({
 export interface Restored {
 	readonly dataDirectory: string;
 	readonly takenAt: string;
-	/** The new identity, and the one that is given up. */
+	/** The new identity and the retired one. */
 	readonly peer: string;
 	readonly formerPeer: string;
-	/** Accounts that are frozen, with all that is below them. */
+	/** The frozen top-level accounts. The freeze also applies to their descendants. */
 	readonly frozen: readonly string[];
 }
 
 /**
- * Makes a data directory, which is there whole or not at all; its keys open with the backup's passphrase.
+ * Atomically creates a data directory from a backup. Its keystore uses the backup's passphrase.
  * @throws AlthingError `backup.none`, `backup.not_empty`, `keystore.*`, `store.*`
  */
 export async function restore(options: {
@@ -111,8 +114,8 @@ export async function restore(options: {
 }
 
 /**
- * What the former node's records prove of its releases, read before they are dropped.
- * @returns undefined if one cannot be decoded: that must not prevent a restore, and `budget audit` reports the gap
+ * Reads the evidence of past releases from the old node's protocol records before they are dropped.
+ * @returns undefined if a record cannot be decoded; the restore continues, and `budget audit` reports the gap
  */
 async function executedIn(
 	directory: string,

@@ -12,7 +12,7 @@ export function charterChanged(federationId: string, charter: Charter): NewEntry
 	return { type: "charter.changed", facts };
 }
 
-/** @returns undefined where nothing has changed */
+/** @returns undefined if nothing has changed */
 export function keyChanged(before: CurrentKey | undefined, now: CurrentKey): NewEntry | undefined {
 	const change = changeOf(before, now);
 	const { epoch, threshold, holders } = now.keyset;

@@ -56,7 +56,7 @@ const PROMISES = "federation";
 const LINKS = "charter-link";
 const TICKETS = "ticket";
 
-/** How long a node that leaves waits for its last messages to be taken. */
+/** How long a departing node waits for its last messages to be delivered. */
 const LAST_WORDS_MS = 3_000;
 
 const CHANNEL = "federation";
@@ -74,17 +74,17 @@ export interface FederationOptions {
 		NetworkOptions,
 		"listen" | "announce" | "bootstrap" | "limits" | "relay" | "metrics" | "dataDirectory"
 	>;
-	/** Records this organization may declare: its registered training records. */
+	/** Returns the number of registered training records, for the organization's declaration. */
 	readonly declaredRecords: () => number;
 	readonly log: Logger;
 	readonly nowMs: () => number;
 	readonly publish: (event: { type: string; data: JsonObject }) => void;
 	readonly onCharter: (version: number) => void;
-	/** The federation's own signature under a version, once there is one. */
+	/** Returns the federation's threshold signature on a charter version, if it exists yet. */
 	readonly signatureOf: (version: number) => Promise<FederationSignature | undefined>;
-	/** The network is up and this node is a member: jobs may run. */
+	/** Called when the network is up and this node is a member, so jobs may run. */
 	readonly onMember: (network: Libp2pNetwork, federation: Federation) => Promise<void>;
-	/** This node is no member any more: jobs must stop. */
+	/** Called when this node stops being a member, so jobs must stop. */
 	readonly onLeft: () => Promise<void>;
 	readonly onFatal: (error: unknown) => void;
 }
@@ -112,7 +112,7 @@ export class Federation implements FederationService {
 		this.#options = options;
 	}
 
-	/** Takes up the federation that the journal knows, if any. */
+	/** Resumes the federation recorded in the journal, if any. */
 	static async open(options: FederationOptions): Promise<Federation> {
 		const federation = new Federation(options);
 		const { records } = options;
@@ -130,7 +130,7 @@ export class Federation implements FederationService {
 		} else {
 			const used = tickets.findLast(({ issued }) => !issued);
 			if (used !== undefined) await federation.#candidate(used.text);
-			// Better now than when a federation is to be founded.
+			// Report an unusable listen address at startup rather than when a federation is created.
 			else await requireListenable(options.network.listen);
 		}
 		return federation;
@@ -154,7 +154,7 @@ export class Federation implements FederationService {
 		return this.#chain?.links.findLast(({ charter }) => charterHashText(charter) === text)?.charter;
 	}
 
-	/** Names by peer id, of former members too; the last one that each had. This node's own without a federation, too. */
+	/** Returns each current or former member's latest name by peer id. Always includes this node. */
 	organizations(): ReadonlyMap<PeerId, string> {
 		const { self, organization: own } = this.#options;
 		const links = this.#chain?.links ?? [];
@@ -186,7 +186,7 @@ export class Federation implements FederationService {
 			declaration: this.#declaration({}),
 			createdAt: new Date().toISOString(),
 		});
-		// In the journal once the network is up: a taken port must not leave a federation that nobody can join.
+		// Persist only once the network is up, so that a port conflict does not leave an unreachable federation.
 		this.#view.chain = chain;
 		let network: Libp2pNetwork;
 		try {
@@ -363,7 +363,8 @@ export class Federation implements FederationService {
 			);
 		}
 		const { requestId: id, kind, subject } = found;
-		// In the journal before the verdict is, and so before anybody hears it. A verdict has no room for the reason.
+		// Log the answer before the verdict is persisted and sent. The verdict itself has no field for the
+		// reason.
 		const entered = this.#options.store.audit.append({
 			type: "charter.answered",
 			actor: context?.caller.tokenName,
@@ -380,7 +381,7 @@ export class Federation implements FederationService {
 			: { ...found, rejections: joined(found.rejections) };
 	}
 
-	/** Runs a command that asks for a change, and names the request it made. */
+	/** Runs a command that requests a change, and returns the id of the new request. */
 	#change(command: (nowMs: number) => ReturnType<Membership["leave"]>): { requestId: string } {
 		const before = new Set(this.#pendingViews().map(({ requestId }) => requestId));
 		let refused: unknown;
@@ -462,7 +463,7 @@ export class Federation implements FederationService {
 			execute: () => Promise.reject(new Error("membership has no work")),
 			onOutput: (output) => this.#onOutput(output),
 			onFault: (fault) => {
-				// What is proven was said in signed words, perhaps long ago and brought by others.
+				// A signed proof may be old and relayed by others, so it does not count against the link.
 				if (!fault.proof) network.reportFault(fault.peer, fault.code);
 				options.log.warn({ peer: fault.peer, code: fault.code }, fault.message);
 				options.publish({
@@ -504,7 +505,7 @@ export class Federation implements FederationService {
 		await this.#options.onMember(this.#network, this);
 	}
 
-	/** A former member has nothing to say to anybody, once the others have what it said last. */
+	/** Shuts down a former member's network once its last messages are delivered. */
 	async #closeNetwork(): Promise<void> {
 		await Promise.race([
 			Promise.all(this.#sending),
@@ -515,7 +516,7 @@ export class Federation implements FederationService {
 		await network?.stop();
 	}
 
-	/** Members talk over the federation channel; a candidate asks, and is answered when it asks. */
+	/** Sends to members over the federation channel. Candidates poll, so their messages wait in a mailbox. */
 	async #send(to: PeerId, message: FederationMessage): Promise<void> {
 		const network = this.#network as Libp2pNetwork;
 		const body = encodeFederationMessage(message);
@@ -604,7 +605,7 @@ export class Federation implements FederationService {
 		}
 	}
 
-	/** Writes down what is new. A version that was replaced (see CharterChain.amended) is written once more. */
+	/** Persists new chain links. A replaced version (see CharterChain.amended) is written again. */
 	async #persistLinks(chain: CharterChain): Promise<void> {
 		const known = this.#chain?.links ?? [];
 		for (const [i, link] of chain.links.entries()) {
@@ -669,7 +670,7 @@ export class Federation implements FederationService {
 	}
 }
 
-/** The chain that the journal holds: of a version written twice the later record counts. */
+/** Rebuilds the chain from the journal. If a version was written twice, the later record wins. */
 function storedChain(records: readonly Uint8Array[]): CharterChain {
 	const links = records.map((record) => decodeCanonical(record) as unknown as Partial<ChainLink>);
 	const versions = new Map(links.map((link) => [link.charter?.version, link]));

@@ -6,12 +6,18 @@ import type { Network } from "../network/port.ts";
 const METHOD = "clock";
 const TIMEOUT_MS = 2000;
 
-/** Lets members ask which time it is here. @returns stops that */
+/**
+ * Answers members' requests for this node's time.
+ * @returns a function that unregisters the handler
+ */
 export function tellTime(network: Pick<Network, "onRequest">, nowMs: () => number): () => void {
 	return network.onRequest(METHOD, async () => ({ body: encodeCanonical(nowMs()) }));
 }
 
-/** By how many ms each member's clock is ahead of this one, of those that answer; off by half the way there and back at most. */
+/**
+ * Returns how many milliseconds each responding member's clock is ahead of this one. The error is at most
+ * half the round-trip time.
+ */
 export async function askTime(
 	network: Pick<Network, "request" | "peers">,
 	nowMs: () => number,
@@ -32,7 +38,7 @@ export async function askTime(
 				if (typeof theirs === "number" && Number.isFinite(theirs))
 					ahead.set(peer, theirs - (askedMs + nowMs()) / 2);
 			} catch {
-				// Down, or of a release that does not tell: there are others to ask.
+				// The member is offline, or its release lacks this method.
 			}
 		}),
 	);

@@ -21,7 +21,7 @@ export class MembershipView implements Membership {
 		this.#changed();
 	}
 
-	/** An invitation opens the door to unknown keys, for the join request only, until it is used or expires. */
+	/** Lets unknown peers send join requests until the invitation is used or expires. */
 	addInvitation(ticket: Ticket): void {
 		this.#invitations.push(ticket);
 		this.#changed();

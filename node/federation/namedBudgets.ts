@@ -42,7 +42,7 @@ export class NamedBudgets extends BudgetOffice {
 		return this.#withExactResults(await super.tree());
 	}
 
-	/** @throws AlthingError `budget.analyst_not_found` for a name that nobody has: its limit would hold nobody */
+	/** @throws AlthingError `budget.analyst_not_found` for an unknown name, whose limit would have no effect */
 	override async limit(
 		params: { account: string; analyst: string; epsilon?: number | undefined },
 		context: CallContext,

@@ -40,10 +40,10 @@ const contentSchema = z.strictObject({
 });
 
 /**
- * Makes fresh secrets and seals them in `directory` (created, mode 0700; file 0600).
- * Throws `keystore.exists` rather than replace one: the identity would be lost.
- * @param options.storeKey of a store that is there already; by default a fresh one
- * @param options.cost Argon2id parameters; the default is the one for daemons
+ * Generates new secrets and stores them encrypted in `directory` (mode 0700, file mode 0600).
+ * @param options.storeKey the key of an existing store; a new one by default
+ * @param options.cost Argon2id parameters; defaults to those for daemons
+ * @throws AlthingError `keystore.exists`, because replacing a keystore would lose the identity
  */
 export async function createKeystore(options: {
 	directory: string;
@@ -112,8 +112,7 @@ export async function openKeystore(options: { directory: string; passphrase: str
 }
 
 /**
- * Seals the same secrets under another passphrase. The file is replaced whole or not at all.
- * Throws what {@link openKeystore} throws.
+ * Atomically re-encrypts the keystore under a new passphrase. Throws the same errors as {@link openKeystore}.
  */
 export async function changePassphrase(options: {
 	directory: string;
@@ -140,7 +139,7 @@ async function writeWhole(directory: string, sealed: Uint8Array): Promise<void> 
 		} finally {
 			await file.close();
 		}
-		// The umask may have taken more than it should, never less; the mode is what we say.
+		// Set the mode explicitly, because the umask may have cleared owner bits.
 		await chmod(temporary, 0o600);
 		await rename(temporary, join(directory, KEYSTORE_FILE));
 		await syncDirectory(directory);

@@ -10,7 +10,7 @@ import { refuseOpenToOthers } from "./permissions.ts";
 
 const PASSPHRASE_VARIABLE = "ALTHING_PASSPHRASE";
 
-/** A terminal to ask on: reads without echo, writes the question. */
+/** A terminal for prompting without echo. */
 export interface Terminal {
 	readonly input: Pick<ReadStream, "setRawMode" | "on" | "off" | "resume" | "pause" | "isTTY">;
 	readonly output: { write(text: string): unknown };
@@ -57,8 +57,8 @@ export async function readPassphrase(
 }
 
 /**
- * systemd's credentials are exempt from the check of permissions: it grants them to the
- * service alone by an access list, which shows as root's file with group permissions.
+ * systemd credentials are exempt from the permission check. systemd restricts them to the service with an
+ * ACL, which looks like a root-owned file with group permissions.
  */
 async function fromFile(path: string, credentialsDirectory: string | undefined): Promise<string> {
 	let text: string;

@@ -4,10 +4,9 @@ import { stat } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";
 
 /**
- * Refuses a file or directory that anybody but its owner may read, write or enter, or that
- * belongs to another user: whoever can replace or copy a secret has it. A file that root
- * has granted is taken too: see {@link isGrantedByRoot}.
- * Throws `keystore.permissions` naming path, mode and the command that mends it.
+ * Rejects a path that another user owns or can access. Files that satisfy {@link isGrantedByRoot} are
+ * allowed.
+ * @throws AlthingError `keystore.permissions`, with the command that fixes the mode
  */
 export async function refuseOpenToOthers(path: string): Promise<void> {
 	const found = await stat(path);
@@ -22,7 +21,7 @@ export async function refuseOpenToOthers(path: string): Promise<void> {
 			{ path, mode: octal(mode), expected: octal(expected) },
 		);
 	}
-	// Root may run tools over a service user's directory; everybody else only over their own.
+	// Root may operate on a service user's directory. Other users may only use their own.
 	if (user !== undefined && user !== 0 && found.uid !== user) {
 		throw new AlthingError(
 			"keystore.permissions",
@@ -33,8 +32,8 @@ export async function refuseOpenToOthers(path: string): Promise<void> {
 }
 
 /**
- * Whether it is root's file, which one of these groups may only read and others cannot reach. Kubernetes mounts a
- * secret so for a pod with `fsGroup`, and has no way to give it to the pod's user.
+ * Whether root owns the file, one of these groups can only read it, and others have no access. Kubernetes
+ * mounts secrets this way for a pod with `fsGroup` and cannot assign them to the pod's user.
  */
 export function isGrantedByRoot(
 	{ uid, gid, mode }: Pick<Stats, "uid" | "gid" | "mode">,

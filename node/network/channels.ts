@@ -43,8 +43,8 @@ export function tooLarge(what: string, sizeBytes: number, limitBytes: number): A
 }
 
 /**
- * The handlers of one node, as both implementations of the port look them up. A message
- * goes to the handler with the longest matching prefix.
+ * A node's message, request and announcement handlers. A message goes to the handler with the longest
+ * matching prefix.
  */
 export class Handlers {
 	readonly #channels = new Map<string, ChannelHandler>();

@@ -7,7 +7,7 @@
  */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 
-/** A small message (at most {@link MAX_MESSAGE_BYTES}) with an optional large payload. */
+/** A message of at most {@link MAX_MESSAGE_BYTES} with an optional large payload. */
 export interface Packet {
 	readonly body: Uint8Array;
 	/** Unless it is short, transferred by offer and grant in slices, hash-checked, resumed after a broken link. */
@@ -15,7 +15,7 @@ export interface Packet {
 }
 
 export interface SendOptions {
-	/** Nobody waits for the acknowledgement: it may come a second later, with others. */
+	/** Allows the acknowledgment to be batched and arrive up to a second later. */
 	readonly unhurried?: boolean;
 	/**
 	 * The message does not wait for earlier ones of its channel whose payloads are still on their way, which can take
@@ -54,17 +54,16 @@ export interface Network {
 	readonly self: PeerId;
 
 	/**
-	 * Sends a message on a channel (`/`-separated lower-case name, e.g. `job/3fa9…`).
-	 * Resolves once the remote has the whole packet and its handler was called; messages
-	 * to one peer on one channel arrive in the order they were sent.
-	 * Rejects with `network.unreachable`, `network.refused`, `network.too_large`,
-	 * `network.timeout`, or `network.busy` when too much of the channel waits here or there:
-	 * then it was not taken, and other channels do not notice.
+	 * Sends a message on a channel, such as `job/3fa9…`. Resolves once the peer has the whole packet and has
+	 * called its handler. Messages to one peer on one channel arrive in order.
+	 * @throws AlthingError `network.unreachable`, `network.refused`, `network.too_large`, `network.timeout`, or
+	 *   `network.busy` if the channel's queue is full on either side; a busy message was not delivered, and
+	 *   other channels are unaffected
 	 */
 	send(to: PeerId, channel: string, packet: Packet, options?: SendOptions): Promise<void>;
 	/**
-	 * Handles messages on every channel that starts with `prefix`. Returns an unsubscribe function.
-	 * A handler that throws `network.busy` at once has not taken the message, and the sender is told.
+	 * Handles messages on every channel that starts with `prefix`, and returns an unsubscribe function. A
+	 * handler can refuse a message by throwing `network.busy` synchronously, which the sender receives.
 	 */
 	onMessage(
 		prefix: string,

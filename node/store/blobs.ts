@@ -19,8 +19,8 @@ import { openDurable, writeDurably } from "./fileBytes.ts";
 
 export interface Blobs {
 	/**
-	 * Stores the bytes durably and returns their hash, 64 lower-case hex digits. They are not copied: do not write to
-	 * them before.
+	 * Stores the bytes durably and returns their hash as 64 lowercase hex digits. The bytes are not copied, so
+	 * do not modify them until the promise resolves.
 	 */
 	put(bytes: ByteParts): Promise<string>;
 	/** The bytes, or undefined when absent. A damaged file is set aside and counts as absent: the same bytes may be put again. */
@@ -29,14 +29,14 @@ export interface Blobs {
 	/** Removes the blob; removing an absent one does nothing. */
 	delete(hash: string): Promise<void>;
 	/**
-	 * From now on the holder needs these blobs alone: those that it named before, and no other holder names, are
-	 * removed. Equal bytes are there once for all that have them. Known as long as the process runs.
+	 * Replaces the set of blobs that `holder` needs, and deletes those it released unless another holder needs
+	 * them. Holds are kept in memory only.
 	 */
 	hold(holder: string, hashes: readonly string[]): Promise<void>;
 }
 
 const NONCE_BYTES = 12;
-/** Sealed or opened at a time: models are large, and nobody waits long for the event loop. */
+/** Bytes encrypted or decrypted at a time, so that a large model does not block the event loop. */
 const PIECE_BYTES = 2 ** 20;
 const TEMPORARY = ".writing-";
 /** Behind the name of a file that does not open: kept for whoever wants to look into it. */

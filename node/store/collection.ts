@@ -7,18 +7,18 @@ import type { SealedIndex } from "./encryptedIndex.ts";
 import { parseValue, type Versioned } from "./encryptedValue.ts";
 
 /**
- * Where the truth of a collection lies: `journal` values are on the disk in the journal
- * before `put` resolves and outlive the loss of the index; `index` values may be lost with
- * it and are for what can be observed or computed again.
+ * Where a collection is stored. `journal` values are durable before `put` resolves and survive the loss of
+ * the index. `index` values do not, and suit data that can be observed or computed again.
  */
 export type Durability = "journal" | "index";
 
-/** A typed set of records by key. Keys are not sealed: never put a secret in one. */
+/** A typed set of records by key. Keys are not encrypted, so they must not contain secrets. */
 export interface Collection<T> {
 	readonly name: string;
 	/**
-	 * The value, or undefined. A damaged one is taken from the journal again; one that the index alone held is
-	 * gone. Throws `store.corrupt_record` when the value does not fit the schema.
+	 * Returns the value, or undefined. A damaged value is restored from the journal, or lost if it was only in
+	 * the index.
+	 * @throws AlthingError `store.corrupt_record` if the value does not match the schema
 	 */
 	get(key: string): Promise<T | undefined>;
 	/** Checks against the schema (`store.bad_record`) and stores; replaces an earlier value. */

@@ -2,9 +2,9 @@
 import { AlthingError } from "../../crypto/error.ts";
 
 /**
- * The error of a store that has lost promises. What it tells the operator to do is what docs/operations.md says:
- * a backup is older than the last promise, so it is no way out.
- * @param what a sentence: which file, where, what is wrong with it
+ * Returns the error for a store that has lost write-ahead records. An older copy would lack the latest
+ * records, so the message warns against using one.
+ * @param what a sentence that names the file, the position and the problem
  */
 export function corruptStore(
 	what: string,

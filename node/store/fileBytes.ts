@@ -21,7 +21,7 @@ export async function writeDurably(file: FileHandle, bytes: Uint8Array, offset: 
 	if (SYNCED_WRITES === 0) await file.datasync();
 }
 
-/** Puts a file with these bytes in the place of whatever is at `path`, durably and at once; it stays open. */
+/** Atomically and durably replaces `path` with these bytes, and returns the open file. */
 export async function createFile(path: string, bytes: Uint8Array): Promise<FileHandle> {
 	const unfinished = `${path}.next`;
 	const file = await openDurable(unfinished, constants.O_CREAT | constants.O_TRUNC);

@@ -53,21 +53,21 @@ export interface JournalRecovery {
 }
 
 export interface AppendOptions {
-	/** A start needs no earlier record of its kind any more; audits go on reading them. */
+	/** Whether this record supersedes all earlier ones of its kind at startup. Audits still read them. */
 	readonly replaces?: boolean;
 	/**
-	 * The body is a line without its end. Lines of one kind that directly follow one another may share a record, with
-	 * line feeds between them: sealing a short record costs many times what its bytes do. See {@link linesOf}.
+	 * Whether the body is one line without a terminator. Consecutive lines of a kind may share a record, which
+	 * saves the per-record cost of encryption. See {@link linesOf}.
 	 */
 	readonly isLine?: boolean;
 }
 
 export interface Journal {
 	readonly path: string;
-	/** Another one when the journal has been written anew: positions hold for one id. */
+	/** Changes when the journal is rewritten. Archive positions are only valid for one id. */
 	readonly id: string;
 	readonly recovery: JournalRecovery;
-	/** Resolves with `store.journal_failed` at the first write error, for whoever must end the process; else never. */
+	/** Resolves with `store.journal_failed` at the first write error, after which the process must exit. */
 	readonly failed: Promise<AlthingError>;
 	/** Sequence of the last acknowledged record, 0 when empty. */
 	readonly lastSequence: number;
@@ -87,9 +87,9 @@ export interface Journal {
 	batches(after?: ArchivePosition): AsyncGenerator<readonly ArchivedRecord[], void>;
 	/** The same, each with its place. */
 	blocks(after?: ArchivePosition): AsyncGenerator<Block, void>;
-	/** What is known without reading the archive; undefined when there is no summary that can be used. */
+	/** Returns the summary of the archive, or undefined if there is no usable one. */
 	summary(): Promise<JournalSummary | undefined>;
-	/** What a start needs; of one kind if asked. It is the asker's to change. */
+	/** Returns the state needed at startup, optionally for one kind. The caller may modify it. */
 	state(kind?: string): Promise<JournalState>;
 	/** Resolves when a record beyond this one is in the archive, with where that ends. */
 	archivedBeyond(sequence: number): Promise<ArchivePosition>;
@@ -124,11 +124,11 @@ const LINE_FEED = Uint8Array.of(10);
 const ARCHIVED_BYTES = 256 * 1024;
 
 /**
- * Opens or creates the journal at `path` and verifies its newest records; older ones are verified when
- * they are read. Bodies are sealed by AES-256-GCM, bound to file, sequence and kind, and the chain is
- * keyed, so that nobody without the key can rewrite a record unnoticed.
- * A torn last write is cut off and reported in `recovery`.
- * Throws `store.corrupt`, `store.wrong_key`, `store.unreadable`.
+ * Opens or creates the journal at `path` and verifies the active file. Archived records are verified when
+ * read. Bodies are encrypted with AES-256-GCM and bound to their file, sequence and kind. The chain is keyed,
+ * so a record cannot be rewritten undetected without the key. A torn last write is truncated and reported in
+ * `recovery`.
+ * @throws AlthingError `store.corrupt`, `store.wrong_key`, `store.unreadable`
  */
 export async function openJournal(options: JournalOptions): Promise<Journal> {
 	try {

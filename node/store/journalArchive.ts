@@ -30,11 +30,11 @@ export interface ArchivedRecord {
 	readonly sequence: number;
 	readonly kind: string;
 	readonly body: Uint8Array;
-	/** It stands for all earlier ones of its kind. */
+	/** Whether it supersedes all earlier records of its kind. */
 	readonly replaces: boolean;
 }
 
-/** A place between two blocks. */
+/** A position between two blocks. */
 export interface ArchivePosition {
 	readonly offset: number;
 	/** Of the last record before it; 0 at the start. */

@@ -1,19 +1,17 @@
 /**
- * The byte format of the journal's newest records: a file header, then records, all integers little-endian.
+ * The byte format of the active journal file. All integers are little-endian.
  *
- *     file header   magic 8 | file id 16 | sequence of the first record u64 | link before it 16
- *                   | HMAC(chain key, all before)[0..16]
+ *     file header   magic 8 | file id 16 | first sequence u64 | previous link 16
+ *                   | HMAC(chain key, preceding bytes)[0..16]
  *     record        payload bytes u32 | sequence u64 | kind bytes u8 | flags u8 | zero 2
- *                   | CRC-32 of the 16 bytes before | kind | body | checksum 16
+ *                   | CRC-32 of the preceding 16 bytes | kind | body | checksum 16
  *
  * checksum = HMAC-SHA256(chain key, previous checksum | record header | kind | body)[0..16]
  *
- * The CRC makes the length field trustworthy on its own: without it a flipped bit in a
- * length would look like a record torn by a crash, and everything behind it would be cut
- * off as if it had never been promised. The chained checksum binds every record to all
- * before it, so that a removed, reordered or rewritten record is noticed.
+ * The CRC protects the length field. Without it, a flipped bit there would look like a torn write, and all
+ * later records would be truncated. The chained checksum detects removed, reordered and rewritten records.
  *
- * The header of version 1 stores, which never had an archive, is magic | file id | HMAC.
+ * Version 1 stores had no archive, and their header is magic | file id | HMAC.
  */
 import { createHmac, type KeyObject } from "node:crypto";
 import { crc32 } from "node:zlib";

@@ -35,13 +35,13 @@ const CHUNK_BYTES = 2 ** 20;
 const utf8 = new TextDecoder();
 
 /**
- * Yields the records from a position on to `endOffset`, in order and many at once, and returns
- * where valid data ends: before `endOffset` when the last write was torn.
+ * Yields batches of records up to `endOffset`, and returns the position where valid data ends.
  *
- * Torn means: the file ends inside the record, or its rest is zeros from some point inside
- * the record on (a file system may extend a file before its data arrives). Such a record
- * was never acknowledged, because acknowledgement waits for fsync. Anything else that
- * fails a check was damaged after it was written, so it may hold a promise: `store.corrupt`.
+ * A record is torn if the file ends inside it, or if only zeros follow some point inside it, since a file
+ * system may extend a file before writing the data. A torn record was never acknowledged, because
+ * acknowledgment waits for fsync.
+ * @throws AlthingError `store.corrupt` for any other failed check, since the record may have been
+ *   acknowledged
  */
 export async function* readRecords(
 	file: FileHandle,

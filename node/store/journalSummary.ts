@@ -20,8 +20,8 @@ import { keysOf } from "./journalKeys.ts";
 
 const MAGIC = Buffer.from("ALTHSUM1");
 /**
- * To be raised when a condenser makes other states, or of other figures, than the last commit: a node may run from a
- * checkout between two releases. test/node/budget/summaries.test.ts notices.
+ * Increment this whenever a condenser's output changes, because a node may run from a checkout between
+ * releases. test/node/budget/summaries.test.ts detects such changes.
  */
 const STATES = 6;
 /** Node's version, too: the content is in the format of its structured clones. */
@@ -42,10 +42,10 @@ export interface JournalSummary extends JournalState {
 	readonly position: ArchivePosition;
 }
 
-/** Makes one state of an earlier one, if any, and the records since: plain data that can be cloned. */
+/** Folds records into an earlier state, if any. The result must be structured-cloneable. */
 export type Condense = (earlier: unknown, records: readonly Uint8Array[]) => unknown;
 
-/** Which of a kind's records, in order, still count; for kinds that are not kept as a state. */
+/** Selects the records of a kind that are still needed, for kinds without a condenser. */
 export type Choose = (kind: string, records: readonly Uint8Array[]) => readonly Uint8Array[];
 
 /**

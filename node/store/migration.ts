@@ -18,7 +18,7 @@ import type { Journal, JournalRecord } from "./journal.ts";
 import { CHANGE_KIND, decodeChange, reconcileIndex } from "./reconcile.ts";
 import { encodeVersion, stateVersion, VERSION_KIND } from "./storeVersion.ts";
 
-/** A value of a collection, as the version before has it. */
+/** A collection value in the old version's format. */
 export interface StoredValue {
 	readonly collection: string;
 	readonly key: string;
@@ -27,11 +27,14 @@ export interface StoredValue {
 
 type Entry = Pick<JournalRecord, "kind" | "body">;
 
-/** What leads from one version to the next. What a function leaves out stays as it is; without any, all does. */
+/** A migration from one version to the next. An omitted function leaves that part unchanged. */
 export interface Migration {
-	/** What takes a value's place; undefined removes it. The journal keeps earlier values of a key: they come too, in order. */
+	/**
+	 * Returns a value's replacement, or undefined to delete it. It is also called, in order, for a key's
+	 * earlier values in the journal.
+	 */
 	readonly value?: (stored: StoredValue, blobs: StoredBytes) => unknown;
-	/** What takes the place of a record that is no collection's; undefined removes it. */
+	/** Returns the replacement of a non-collection record, or undefined to delete it. */
 	readonly record?: (record: Entry, blobs: StoredBytes) => Entry | undefined | Promise<Entry | undefined>;
 }
 

@@ -19,11 +19,11 @@ const changeSchema = z.strictObject({
 });
 
 /**
- * Makes the index hold what the journal says of its collections, and returns how many entries that took. What a
- * summary speaks for was safe in the index before: that is not looked at again, and damage there is mended
- * when it is met. Without a summary everything is compared, and whatever is damaged or unknown removed.
- * Throws `store.corrupt` when the index has seen records the journal no longer has: the journal was cut or
- * replaced by an older copy, and promises are missing.
+ * Updates the index to match the journal's collections, and returns the number of repaired entries. Changes
+ * that a summary covers are already durable in the index and are only repaired when read. Without a summary,
+ * every entry is compared, and damaged or unknown ones are removed.
+ * @throws AlthingError `store.corrupt` if the index has seen records that the journal lacks, which means that
+ *   the journal was truncated or rolled back
  */
 export async function reconcileIndex(journal: Journal, index: SealedIndex): Promise<number> {
 	const head = index.journalHead;

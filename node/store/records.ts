@@ -98,7 +98,7 @@ export const complianceRecordSchema = z.strictObject({
 		catalogVersion: z.string(),
 		controls: z.record(z.string(), z.enum(CONTROL_STATES)),
 	}),
-	/** Assessing so many entries of the audit log for the job gives the same states, with their findings. */
+	/** Reassessing this many audit log entries reproduces the states and their findings. */
 	auditTrail: z.strictObject({ logSize: z.int().min(0) }),
 	/** Name of the token that filed the latest valid attestation; null without any. */
 	complianceOfficer: z.string().nullable(),

@@ -51,7 +51,7 @@ import {
 	versionIn,
 } from "./storeVersion.ts";
 
-/** What opening found and mended, for the log. */
+/** What opening the store found and repaired, for the log. */
 export interface StoreRecovery {
 	/** Records in the journal. */
 	readonly journalRecords: number;
@@ -98,11 +98,11 @@ export interface StoreOptions {
 	readonly directory: string;
 	/** 32-byte master key from the keystore. */
 	readonly key: Uint8Array;
-	/** A store that is not there was lost, rather than never made. */
+	/** Whether a missing store is an error rather than a first start. */
 	readonly mustExist?: boolean;
 	/**
-	 * Told of each record and each of the `blobs` that is found damaged. Records have been taken from the journal
-	 * again by then, or are gone if the index alone held them.
+	 * Called for each damaged record or blob. By then a record has been restored from the journal, or dropped
+	 * if it was only in the index.
 	 */
 	readonly onDamaged?: (collection: string, key: string) => void;
 	/**
@@ -156,7 +156,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
 }
 
 /**
- * Makes a store anew of what `change` keeps of it, under the same key and version; it must not be open.
+ * Rewrites a closed store through `change`, with the same key and version.
  * @throws AlthingError as {@link openStore}
  */
 export async function rewriteStore(
@@ -177,8 +177,8 @@ export async function rewriteStore(
 }
 
 /**
- * Refuses a store that has lost its journal: a new one would forget every promise made.
- * @returns whether there is no store yet
+ * Rejects a store whose journal is missing, because a new one would forget all write-ahead records.
+ * @returns whether the store does not exist yet
  */
 async function requireJournal(directory: string, mustExist: boolean): Promise<boolean> {
 	const names = await readdir(directory);

@@ -35,12 +35,12 @@ import {
 import { type AgreementWriteAhead, decodeWriteAhead, encodeWriteAhead } from "./writeAhead.ts";
 
 export type AgreementOutput =
-	/** Answer with {@link JobAgreement.respond}, also when the job has started: who accepts then joins it later. */
+	/** Answer with {@link JobAgreement.respond}. A member that accepts after the start joins late. */
 	| { readonly kind: "proposed"; readonly proposal: JobProposal }
 	| { readonly kind: "response"; readonly response: JobResponse }
 	/** Generation 0 starts the job; each further one has the same participants and more. */
 	| ({ readonly kind: "started" } & CertifiedStart)
-	/** It is over before this member has answered. */
+	/** The job ended before this member answered. */
 	| { readonly kind: "missed" }
 	| { readonly kind: "refused"; readonly reason: string }
 	| { readonly kind: "aborted"; readonly by: PeerId; readonly reason: string };
@@ -58,7 +58,7 @@ export interface JobAgreementOptions extends StartRules {
 	readonly leaderTimeoutMs: number;
 	/** Whether members may join the job once it has started. True where absent. */
 	readonly joinable?: boolean;
-	/** What is to give the job's beacon; undefined while there is no key. */
+	/** Identifies the key that provides the job's beacon, or returns undefined if there is none. */
 	readonly beaconKey?: StartDecisionOptions["beaconKey"];
 	readonly random: RandomBytes;
 	/** This job's journal records, in order. */
@@ -69,7 +69,10 @@ const TICK_MS = 250;
 const RESEND_MS = 1000;
 /** While a person is asked nothing changes for hours: repetition slows down to this. */
 const MAX_RESEND_MS = 30_000;
-/** Every so many repetitions a node also passes on the others' messages, for those whose author cannot reach everybody. */
+/**
+ * Every this many retransmissions, a node also forwards other members' messages, in case their authors cannot
+ * reach all members.
+ */
 const FORWARD_EVERY = 4;
 
 export class JobAgreement {
@@ -89,7 +92,7 @@ export class JobAgreement {
 	#nonce: Uint8Array | undefined;
 	#abort: JobAbort | undefined;
 	#refused = false;
-	/** Nobody joins any more: said by this node's owner, or by others. */
+	/** Whether the job is closed to joiners, according to this node or f + 1 others. */
 	#over = false;
 	readonly #saidOver = new Set<PeerId>();
 	/** Since when the next start could be proposed. */
@@ -183,9 +186,9 @@ export class JobAgreement {
 	}
 
 	/**
-	 * This member's answer, by its policy or a person; final. Who accepts after the job has started takes part from the
-	 * next generation on. Nothing happens once the job is over.
-	 * @param publicSize declared with an acceptance, in records
+	 * Records this member's final answer. A member that accepts after the start joins in the next generation.
+	 * Does nothing once the job is over.
+	 * @param publicSize the number of records declared with an acceptance
 	 */
 	respond(accept: boolean, reason: string, nowMs: number, publicSize?: number): Step {
 		const out = this.#collector();
@@ -208,7 +211,7 @@ export class JobAgreement {
 		return out.effects();
 	}
 
-	/** Ends the job for everybody: the submitter's right. Nothing happens at any other member. */
+	/** Aborts the job for all members. Does nothing unless this member is the submitter. */
 	abort(reason: string): Step {
 		const { self } = this.#options;
 		if (this.#abort !== undefined || this.proposal.submitter !== self.peer) return {};
@@ -219,7 +222,7 @@ export class JobAgreement {
 		return out.effects();
 	}
 
-	/** The job has come to its end here: nobody joins it any more. Members that are still deciding are told. */
+	/** Marks the job as finished here, and notifies members that have not answered. */
 	end(): Step {
 		const out = this.#collector();
 		const undecided = this.#unheard.filter((peer) => !this.#participants.has(peer));
@@ -235,7 +238,7 @@ export class JobAgreement {
 		return out.effects();
 	}
 
-	/** A member came (back): it gets what it may lack. */
+	/** Updates a member's link state. A member that reconnects gets the messages it may have missed. */
 	connectivity(peer: PeerId, connected: boolean): Step {
 		const out = this.#collector();
 		if (!this.#others.includes(peer)) return {};
@@ -295,7 +298,7 @@ export class JobAgreement {
 				break;
 			case "over":
 				this.#saidOver.add(from);
-				// One of them at least is honest.
+				// At least one of f + 1 senders is honest.
 				if (this.#saidOver.size <= this.#options.electorate.corruption) break;
 				if (this.isOpen && this.ownResponse === undefined) out.output({ kind: "missed" });
 				this.#over = true;
@@ -383,7 +386,7 @@ export class JobAgreement {
 		}
 	}
 
-	/** What is to be known before a start can be proposed. Own parts alone: n members cost n squared messages, not n cubed. */
+	/** Sends the messages that precede a start. Sending only our own costs O(n²) messages instead of O(n³). */
 	#tell(out: Collector, peer: PeerId, everybodys: boolean): void {
 		const { proposal } = this;
 		const { self } = this.#options;
@@ -430,7 +433,7 @@ export class JobAgreement {
 		if (!this.isOpen) return;
 		const accepted = this.responses.filter((response) => response.accept);
 		if (this.#generation === 0 && this.#isHopeless(out, accepted.length)) return;
-		// Commitments of a quorum are in: from here on nobody can choose its nonce by the others'. Later ones do not count.
+		// A quorum has committed, so no nonce can depend on the revealed ones. Late nonces do not count.
 		const isCommitted = this.#generation > 0 || accepted.length >= acceptancesNeeded(this.#options);
 		if (isCommitted) this.#reveal(out);
 		const ready = this.#ready(accepted);
@@ -484,7 +487,9 @@ export class JobAgreement {
 		out.sendAll(this.#others, { kind: "reveal", reveal });
 	}
 
-	/** Who has accepted, does not take part yet, and has opened its commitment for the next start. */
+	/**
+	 * Returns the members that have accepted and revealed for the next generation but do not participate yet.
+	 */
 	#ready(accepted: readonly JobResponse[]): JobStart["participants"] {
 		return accepted.flatMap((response) => {
 			const reveal = this.#reveals.get(response.peer);
@@ -515,7 +520,7 @@ export class JobAgreement {
 		};
 	}
 
-	/** A decided start stands above everything this member thought of the responses. */
+	/** A decided start overrides this member's own view of the responses. */
 	#receiveStart(out: Collector, from: PeerId, message: CertifiedStart): void {
 		const { generation, start, certificate } = message;
 		if (generation !== this.#generation) return;

@@ -54,8 +54,8 @@ export const revealSchema = z.strictObject({
 	peer: peerId,
 	nonce: bytes(32),
 	/**
-	 * The first start with this member; absent for the first one. Who joins later knows the others' nonces, and its own
-	 * does not count in the beacon.
+	 * The generation that this member first joins, absent for generation 0. A late joiner knows the other
+	 * nonces, so its own does not enter the beacon.
 	 */
 	generation: generation.min(1).optional(),
 	signature: signatureBytes,
@@ -70,10 +70,10 @@ export const startSchema = z.strictObject({
 	/** The federation's key that gives the job's beacon (decision 006); without one the participants' nonces do. */
 	beaconKey: hashBytes.optional(),
 });
-/** Who takes part, with the beacon's contributions: what the members decide. */
+/** The value that members decide: the participants and their beacon contributions. */
 export type JobStart = z.infer<typeof startSchema>;
 
-/** Jobs that started before commit 03bc768 was succeeded have a certificate of format 1. */
+/** Jobs started by releases up to commit 03bc768 have a format 1 certificate. */
 export const startCertificateSchema = z.union([certificateSchema, quorumCertificateSchema]);
 export type StartCertificate = z.infer<typeof startCertificateSchema>;
 
@@ -247,7 +247,7 @@ export function startHash(start: JobStart): Uint8Array {
 	return hashFields("althing/job-start-content/1", encodeCanonical(start as never));
 }
 
-/** Participants by the generation that they joined with, sorted within each: places are kept for good. */
+/** Returns the participants by generation and then by peer id, so that indices never change. */
 export function inOrderOfJoining({ participants }: JobStart): PeerId[] {
 	return [...participants]
 		.sort((a, b) => (a.reveal.generation ?? 0) - (b.reveal.generation ?? 0))
@@ -255,8 +255,8 @@ export function inOrderOfJoining({ participants }: JobStart): PeerId[] {
 }
 
 /**
- * The beacon of a job whose start names no key, the same in every generation: nobody knew it before every participant
- * of the first start had committed to its part.
+ * Returns the beacon of a job whose start names no key. It hashes the nonces of generation 0 and is the same
+ * in all generations.
  */
 export function startBeacon(start: JobStart): Uint8Array {
 	const first = start.participants.filter(({ reveal }) => reveal.generation === undefined);

@@ -23,7 +23,7 @@ export interface StartDecisionOptions {
 	readonly beaconKey?: (() => Uint8Array | undefined) | undefined;
 	/** How long the first leader may take. */
 	readonly patienceMs: number;
-	/** Nobody loses patience in a partition, where no leader could do better. */
+	/** Timeouts are suspended without a reachable quorum, because no leader could make progress. */
 	readonly reachesQuorum: () => boolean;
 	/** What the journal holds of this decision, in order. */
 	readonly promises: readonly DecisionWriteAhead[];
@@ -34,8 +34,8 @@ export interface StartDecisionOptions {
 /** How long a leader that inherits a notarized start waits for its decision, which is usually on its way. */
 const PAUSE_MS = 1000;
 /**
- * So many iterations hold to old votes: if a start was certified by them, nothing else can be decided before its
- * holder had the time to show it.
+ * The number of iterations in which a legacy vote stays binding. This gives the holder of a legacy
+ * certificate time to present it.
  */
 const OLD_VOTE_ITERATIONS = 3;
 
@@ -139,7 +139,7 @@ export class StartDecision {
 		return value === this.#oldVote || this.#hasRightKey(start);
 	}
 
-	/** Without the key a leader could leave out participants until it likes the hash of the others' nonces. */
+	/** Without the key, a leader could drop participants until the nonce hash suits it. */
 	#hasRightKey({ beaconKey }: JobStart): boolean {
 		const { generation, beaconKey: known } = this.#options;
 		const expected = generation === 0 ? known?.() : undefined;
@@ -153,7 +153,9 @@ export class StartDecision {
 		return leads && isFree && proposed.some((value) => !this.#isAcceptable(toHex(value)));
 	}
 
-	/** Only what a leader proposed, or a quorum voted for, is judged and kept: nobody else can fill the memory. */
+	/**
+	 * Only keeps starts that a leader proposed or a quorum voted for, so other members cannot exhaust memory.
+	 */
 	#learn(from: PeerId, start: JobStart, out: Collector): void {
 		const { rules, generation, before } = this.#options;
 		const value = startHash(start);

@@ -56,9 +56,9 @@ const isSame = (a: Participant, b: Participant) =>
 	equalBytes(encodeCanonical(a as never), encodeCanonical(b as never));
 
 /**
- * True when enough distinct members accepted this very proposal and opened their commitments; after the first
- * start, when it has all participants of the one before, unchanged, and at least one more.
- * @param before the start of the generation before; undefined for the first
+ * Whether enough distinct members accepted this proposal and opened their commitments. A later generation
+ * must also keep all earlier participants unchanged and add at least one.
+ * @param before the previous generation's start; undefined for the first
  */
 export function isValidStart(
 	rules: StartRules,
@@ -120,7 +120,9 @@ export function isCertifiedStart(
 	);
 }
 
-/** Who may propose a start, in turn: a ranking that needs no beacon, for it decides nothing but who speaks first. */
+/**
+ * Returns the leader order for a start. It needs no beacon, because it only determines who proposes first.
+ */
 export function leadersOf(proposal: JobProposal, members: readonly PeerId[]): readonly PeerId[] {
 	const jobId = jobIdOf(proposal);
 	const rank = (peer: PeerId) => toHex(hashFields("althing/job-leader/1", proposal.charterHash, jobId, peer));

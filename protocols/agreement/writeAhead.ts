@@ -42,7 +42,7 @@ export function encodeWriteAhead(promise: AgreementWriteAhead): Uint8Array {
 	return encodeCanonical(promise as never);
 }
 
-/** @throws AlthingError `agreement.bad_record`: going on without a record could contradict it. */
+/** @throws AlthingError `agreement.bad_record`, because continuing without a record could contradict it */
 export function decodeWriteAhead(record: Uint8Array): AgreementWriteAhead {
 	const parsed = promiseSchema.safeParse(decodeCanonical(record));
 	if (parsed.success) return parsed.data;

@@ -16,7 +16,7 @@ const attemptSchema = z.strictObject({
 	instance: z.string().max(256),
 	attempt: z.int().min(0).max(1_000_000),
 });
-/** A question, and how often it had been asked in vain. */
+/** A slot and the number of earlier failed attempts. */
 export type Attempt = z.infer<typeof attemptSchema>;
 
 export const ballotSchema = z.strictObject({

@@ -25,8 +25,8 @@ import {
 } from "./statements.ts";
 
 /**
- * Loose statements further ahead than this are ignored: nobody can make a member remember without bound. Who is
- * that far ahead was led there by certificates, and hands them on when asked.
+ * Statements further ahead than this are ignored, which bounds memory. A member that far ahead holds
+ * certificates and sends them on request.
  */
 const MAX_ITERATIONS_AHEAD = 16;
 /** Certificates in one message, at most. */
@@ -35,12 +35,12 @@ const CERTIFICATE_BYTES = 256 * 1024;
 const MAX_STATEMENTS_AT_ONCE = 1024;
 
 /**
- * Written down before any message of the same step leaves. Who finalized an iteration does not skip it any more, so
- * it must be able to show the notarization to all others, for ever.
+ * Persisted before any message of the same step is sent. A member that finalized an iteration can never skip
+ * it, so it must always be able to show the notarization.
  */
 export type Kept = { readonly statement: Statement } | { readonly certificate: Certificate };
 
-/** Takes what a step asks for; the owner carries it out in this order: persist, then send. */
+/** Receives the effects of a step. The owner must persist before it sends. */
 export interface DecisionSink {
 	persist(kept: Kept): void;
 	/** @param proposed the value that the message proposes: the receivers need what it stands for beside it */
@@ -54,24 +54,27 @@ export interface DecisionOptions {
 	readonly electorate: Electorate;
 	/** By default q of all members. */
 	readonly isQuorum?: QuorumRule | undefined;
-	/** The same for everybody; over n iterations in a row it names all members. */
+	/**
+	 * Returns an iteration's leader. It must be the same at every member and cover all members in any n
+	 * consecutive iterations.
+	 */
 	readonly leaderOf: (iteration: number) => PeerId;
 	/**
-	 * This member's judgement of a fresh value, all that belongs to it at hand. What one honest leader proposes every
-	 * honest member must accept, if not now then later: the owner calls {@link Decision.reconsider} when it may have
-	 * changed its mind. Never asked about a value that is notarized.
+	 * Validates a new value whose content is available. Every honest member must eventually accept an honest
+	 * leader's proposal. Call {@link Decision.reconsider} when the answer may have changed. Carried values are
+	 * not validated.
 	 */
 	readonly isAcceptable: (value: Uint8Array) => boolean;
-	/** What this member proposes when it leads a free iteration; undefined as long as it has nothing. */
+	/** Returns the value to propose when leading a free iteration, or undefined if there is none yet. */
 	readonly offer: (iteration: number) => Uint8Array | undefined;
 	/**
-	 * Whether the votes for what this member proposes may count already: as long as they do not, it can still find out
-	 * that the value is wrong, and give up. At once where absent.
+	 * Whether the leader may notarize its own proposal yet. Until then it can still reject the value and skip.
+	 * Defaults to true.
 	 */
 	readonly isConfirmed?: ((value: Uint8Array) => boolean) | undefined;
-	/** Whether a leader would rather begin afresh than carry a notarized value on, where it has the choice. */
+	/** Whether a leader that has the choice proposes a new value instead of this notarized one. */
 	readonly prefersFresh?: ((value: Uint8Array) => boolean) | undefined;
-	/** The rules; others only in tests, which show that each of them is needed. */
+	/** Overrides the signing rules, for tests that show each rule is necessary. */
 	readonly rules?: Rules | undefined;
 }
 
@@ -80,7 +83,10 @@ interface Tally {
 	readonly signatures: Map<PeerId, Uint8Array>;
 }
 
-/** Plain data. None of it is a lock: what may be signed follows from certificates and own statements alone. */
+/**
+ * The state of one instance. There is no lock: certificates and this member's own statements determine what
+ * it may sign.
+ */
 export interface DecisionState {
 	readonly own: Map<number, Own>;
 	readonly notarized: Map<number, Certificate>;
@@ -88,7 +94,7 @@ export interface DecisionState {
 	/** Statements by iteration and {@link keyOf}. */
 	readonly heard: Map<number, Map<string, Tally>>;
 	decided: Certificate | undefined;
-	/** Where this member stands. */
+	/** This member's current iteration. */
 	iteration: number;
 	/** Repetitions in this iteration: each goes to one leader further on. */
 	repetitions: number;
@@ -96,7 +102,7 @@ export interface DecisionState {
 	paused: boolean;
 }
 
-/** The state after a start or restart, from what was kept. */
+/** Rebuilds the state from persisted statements and certificates. */
 export function restoredState(self: SigningKey, slot: Slot, kept: readonly Kept[]): DecisionState {
 	const state: DecisionState = {
 		own: new Map(),
@@ -204,13 +210,13 @@ export class Decision {
 		return statement && "value" in statement ? statement.value : undefined;
 	}
 
-	/** The value notarized last: nothing else can be decided as long as no later iteration is free. */
+	/** The most recently notarized value. No other value can be decided unless a later iteration is free. */
 	get notarized(): Uint8Array | undefined {
 		const statement = this.state.notarized.get(Math.max(...this.state.notarized.keys()))?.statement;
 		return statement && "value" in statement ? statement.value : undefined;
 	}
 
-	/** Members known to have voted for a value, in whatever iteration: they hold what it stands for. */
+	/** Returns the members known to have voted for a value in any iteration. They hold its content. */
 	votersFor(value: Uint8Array): PeerId[] {
 		const voters = new Set<PeerId>();
 		for (const tallies of this.state.heard.values())
@@ -220,7 +226,7 @@ export class Decision {
 		return [...voters];
 	}
 
-	/** What the present leader has voted for: more than one value proves it guilty. */
+	/** The values that the current leader voted for. More than one proves equivocation. */
 	get proposed(): Uint8Array[] {
 		const { leader } = this;
 		return [...(this.state.heard.get(this.iteration)?.values() ?? [])].flatMap(({ statement, signatures }) =>
@@ -233,12 +239,12 @@ export class Decision {
 		return this.#own(this.iteration).vote !== undefined;
 	}
 
-	/** `isAcceptable` or `offer` may answer otherwise now: a payload arrived, a person approved. */
+	/** Reevaluates `isAcceptable` and `offer`, for example after a payload or an approval has arrived. */
 	reconsider(out: DecisionSink): void {
 		this.#advance(out);
 	}
 
-	/** The present iteration has taken too long; or its leader, this member, gives it up. */
+	/** Skips the current iteration, after a timeout or because this member abandons its own proposal. */
 	skip(out: DecisionSink): void {
 		if (this.state.decided !== undefined) return;
 		this.#skip(out);
@@ -273,9 +279,9 @@ export class Decision {
 	}
 
 	/**
-	 * Says again what may have been lost: to the leader, and each time to one leader further on, so that an honest
-	 * one hears everything, whoever is corrupt.
-	 * @param to whom to tell instead, with everybody's statements: members that only meet in turns pass them on
+	 * Retransmits to the current leader and to a successively later one, so that an honest leader eventually
+	 * receives everything.
+	 * @param to alternative recipients, who get all members' statements to pass on
 	 */
 	repeat(out: DecisionSink, to?: readonly PeerId[]): void {
 		const { state } = this;
@@ -367,7 +373,7 @@ export class Decision {
 		this.#certify(tally, out);
 	}
 
-	/** A quorum of equal statements is a certificate; whoever completes it tells everybody. */
+	/** Forms a certificate from a quorum of equal statements and broadcasts it. */
 	#certify({ statement, signatures }: Tally, out: DecisionSink): void {
 		if (this.#has(statement) || !this.#isQuorum(signatures)) return;
 		const own =
@@ -460,7 +466,7 @@ export class Decision {
 		return this.#rules.mayVote(this.#own(iteration), this.#proven, iteration, toHex(value), acceptable);
 	}
 
-	/** The leader gave up, or contradicted itself: nobody waits for the time to pass. */
+	/** Whether the leader has skipped or equivocated, so that waiting for the timeout is pointless. */
 	#isHopeless(): boolean {
 		const skips = this.state.heard
 			.get(this.iteration)
@@ -476,7 +482,7 @@ export class Decision {
 		return true;
 	}
 
-	/** Writes a statement down, then sends it. */
+	/** Signs and persists a statement, then sends it. */
 	#sign(statement: Statement, to: readonly PeerId[], beside: Beside, out: DecisionSink): void {
 		const signed = signStatement(this.#options.self, this.#options.slot, statement);
 		note(this.state, statement);
@@ -489,7 +495,7 @@ export class Decision {
 		return this.state.own.get(iteration) ?? NOTHING_SIGNED;
 	}
 
-	/** Certificates that lead to where this member stands, and allow what may be proposed there. */
+	/** Returns the certificates that justify this member's iteration and what may be proposed in it. */
 	#way(): Certificate[] {
 		const { notarized, skipped } = this.state;
 		const { isFree } = this;

@@ -5,7 +5,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 /** The largest electorate whose certificates are plain lists of signatures (40 kB at a quorum of 1,024). */
 export const MAX_ELECTORATE = 1024;
 
-/** Who votes, and how many of them the charter assumes corrupt (f). */
+/** The voters and the number f of them that the charter assumes to be corrupt. */
 export interface Electorate {
 	/** Sorted, without duplicates. */
 	readonly members: readonly PeerId[];
@@ -13,7 +13,7 @@ export interface Electorate {
 	readonly corruption: number;
 }
 
-/** Whether these signers, all of the electorate, are enough. Any two such sets must share an honest member. */
+/** Whether these members of the electorate form a quorum. Any two quorums must share an honest member. */
 export type QuorumRule = (signers: Pick<ReadonlySet<PeerId>, "size" | "has">) => boolean;
 
 /**
@@ -40,7 +40,8 @@ export function quorumOfAll(electorate: Electorate): QuorumRule {
 }
 
 /**
- * A quorum of each of more than half of the cohorts: any two such sets share a cohort, and in it an honest member.
+ * Requires a quorum in each of a majority of cohorts. Two such sets share a cohort, and therefore an honest
+ * member.
  * @throws AlthingError `decision.electorate`
  */
 export function quorumOfMostCohorts(cohorts: readonly Electorate[]): QuorumRule {

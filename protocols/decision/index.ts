@@ -1,6 +1,6 @@
 /**
- * Decisions that come to an end: members agree on one value for a slot, although up to f of them are corrupt, the
- * leader among them, and messages are lost, late or repeated. README.md has the rules and why they hold.
+ * BFT consensus on one value per slot. It tolerates up to f Byzantine members, including the leader, and
+ * lost, delayed or replayed messages. README.md has the rules and proofs.
  *
  * ```ts
  * const decision = new Decision({
@@ -10,9 +10,9 @@
  * 	isAcceptable: (value) => isSound(contents.get(toHex(value))),
  * 	offer: () => proposalHash,
  * });
- * decision.receive(from, message, out); // out.persist() is durable before out.send() leaves
+ * decision.receive(from, message, out); // out.persist() must be durable before out.send()
  * pace.tick(decision, out, nowMs);
- * decision.value; // once decided, for ever
+ * decision.value; // final once it is set
  * ```
  */
 export {

@@ -15,9 +15,9 @@ const MAX_CERTIFICATES = 128;
 const MAX_STATEMENTS = 4096;
 
 export interface DecisionMessage {
-	/** Where the sender stands. */
+	/** The sender's current iteration. */
 	readonly iteration: number;
-	/** Whether it wants to hear what it lacks: a repetition does, a first message does not. */
+	/** Whether the sender wants the certificates that it lacks. Only retransmissions ask. */
 	readonly asks: boolean;
 	readonly statements: readonly SignedStatement[];
 	readonly certificates: readonly Certificate[];

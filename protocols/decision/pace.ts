@@ -6,14 +6,14 @@ export interface PaceOptions {
 	/** How long a leader that inherits a notarized value waits for its decision, which is usually on its way. */
 	readonly pauseMs: number;
 	/**
-	 * Whether an iteration has taken too long. Time and again must suffice: `factor` doubles with every iteration that
-	 * this member lost patience with, so that it outgrows any delay.
-	 * @param elapsedMs since this member entered the iteration, or the decision was woken
+	 * Whether the iteration has timed out. `factor` doubles with each local timeout, so that the limit
+	 * eventually exceeds any network delay.
+	 * @param elapsedMs since this member entered the iteration or {@link Pace.wake} was called
 	 */
 	readonly isOver: (elapsedMs: number, factor: number) => boolean;
-	/** Iterations that this member had lost patience with before a restart; default 0. */
+	/** The number of timeouts before a restart. Defaults to 0. */
 	readonly lostBefore?: number | undefined;
-	/** Whom to repeat everybody's statements to, where members only meet in turns; default: to the leaders. */
+	/** Returns the peers to which all statements are gossiped. By default retransmissions go to the leaders. */
 	readonly passesOnTo?: (() => readonly PeerId[]) | undefined;
 }
 
@@ -35,7 +35,7 @@ export class Pace {
 		this.#doublings = Math.min(MAX_DOUBLINGS, options.lostBefore ?? 0);
 	}
 
-	/** There is something to decide, or progress was made: patience counts from here. */
+	/** Restarts the timeout, because there is something to decide or progress was made. */
 	wake(nowMs: number): void {
 		this.#sinceMs = nowMs;
 	}
@@ -47,7 +47,7 @@ export class Pace {
 		const elapsedMs = nowMs - this.#sinceMs;
 		if (elapsedMs >= this.#options.pauseMs && !decision.state.paused) decision.endPause(out);
 		if (decision.iteration === this.#iteration && this.#options.isOver(elapsedMs, 2 ** this.#doublings)) {
-			// The leader gave up by itself, or the time was too short: only the second calls for more of it.
+			// Only a local timeout doubles the limit. A leader that gave up says nothing about delays.
 			if (!decision.hasSkipped) this.#doublings = Math.min(MAX_DOUBLINGS, this.#doublings + 1);
 			decision.skip(out);
 		}

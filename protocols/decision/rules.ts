@@ -15,7 +15,7 @@ export interface Own {
 
 export const NOTHING_SIGNED: Own = { vote: undefined, skip: false, final: undefined };
 
-/** What has been proven by certificates, as far as somebody knows. */
+/** The facts that a member's certificates prove. */
 export interface Proven {
 	notarized(iteration: number, value: ValueKey): boolean;
 	skipped(iteration: number): boolean;
@@ -43,8 +43,8 @@ export function isFree(proven: Proven, iteration: number): boolean {
 }
 
 export const RULES: Rules = {
-	// A notarized value is voted for without conditions: honest members among its voters have judged it, and one
-	// private objection more would freeze the decision.
+	// A carried value needs no validation. Honest voters have already validated it, and one local
+	// objection could block the slot.
 	mayVote: (own, proven, iteration, value, acceptable) =>
 		own.vote === undefined &&
 		(isCarried(proven, iteration, value) || (isFree(proven, iteration) && acceptable())),

@@ -15,7 +15,7 @@ import { decodeMembers, encodeMembers } from "../memberSet.ts";
 import { bytesUpTo, hashBytes, peerId, signatureBytes } from "../wire.ts";
 import type { QuorumRule } from "./electorate.ts";
 
-/** One question that is decided once. */
+/** Identifies one consensus instance. */
 export interface Slot {
 	/** Federation id (hex). */
 	readonly scope: string;
@@ -54,7 +54,7 @@ export const certificateSchema = z.strictObject({
 	signatures: bytesUpTo(SIGNATURE_BYTES * MAX_SIGNERS),
 });
 
-/** What a member writes down before it speaks: its own statements, and what was proven to it. */
+/** A write-ahead record of consensus: this member's own statement, or a certificate. */
 export const keptSchema = z.union([
 	z.strictObject({ statement: statementSchema }),
 	z.strictObject({ certificate: certificateSchema }),
@@ -98,7 +98,10 @@ export function certificateOf(
 	};
 }
 
-/** Who signed; undefined for a certificate that cannot be one of this electorate. Nothing is verified. */
+/**
+ * Returns the listed signers without verifying them, or undefined if the certificate does not fit this
+ * electorate.
+ */
 export function signersOf(
 	members: readonly PeerId[],
 	{ signers, signatures }: Certificate,

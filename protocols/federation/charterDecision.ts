@@ -103,7 +103,7 @@ export class CharterDecision {
 			state.own.size === 0 && (isVoted(chain.links.at(-1) as ChainLink) || this.#earlier.all.length > 0);
 	}
 
-	/** Whether somebody has shown something that can be decided; whoever only talks wakes nobody. */
+	/** Whether there is a valid proposal or certificate to act on. Other messages do not start the timeout. */
 	get isOpen(): boolean {
 		if (this.#decision.certificate !== undefined) return true;
 		return this.#proposals.size > 0 || this.#decision.notarized !== undefined || this.#earlier.all.length > 0;
@@ -133,8 +133,8 @@ export class CharterDecision {
 	}
 
 	/**
-	 * What most members had voted for earlier comes first, since others may know of a certificate for it. Not for ever:
-	 * corrupt members can show each other member other votes.
+	 * The proposals with the most legacy votes, which take priority because a certificate for them may exist.
+	 * The priority expires, because corrupt members can show different votes to each member.
 	 */
 	get earlierFavourites(): readonly Proposal[] {
 		if (this.#decision.iteration >= EARLIER_VOTES_ITERATIONS) return [];
@@ -251,8 +251,8 @@ export class CharterDecision {
 	}
 
 	/**
-	 * A version dated far into the future would make every later one wait for that day. But clocks differ: the further
-	 * the decision is from an end, the more is allowed, so that in the end nobody's clock stands in the way.
+	 * A version dated far ahead would delay all later ones. Clocks differ, though, so the tolerance grows with
+	 * each iteration until no member's clock can block the decision.
 	 */
 	#isDated({ createdAt }: Charter): boolean {
 		const { chain, unixMs } = this.#options;

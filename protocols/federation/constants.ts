@@ -26,27 +26,27 @@ export const GOSSIP_FANOUT = 3;
 export const GOSSIP_MS = 5_000;
 /** Period of a candidate's repeated request: it hears of its admission only when it asks. */
 export const CANDIDATE_RETRY_MS = 1_000;
-/** Approved requests go into one version with those that follow within this time, each after the one before; */
+/** Approved requests are batched into one version until none has arrived for this long. */
 export const GATHER_QUIET_MS = 300;
-/** within this one where others are visibly on their way, */
+/** The same wait when more requests are expected. */
 export const GATHER_EXPECTING_MS = 1_500;
-/** and never wait longer than this in all. */
+/** The maximum total wait for a batch. */
 export const GATHER_MS = 4_000;
 /** How long a new ticket is a sign that somebody is about to ask. */
 export const INVITED_MS = 15_000;
-/** How long a member that is linked to a quorum waits for the first leader of a version's decision, */
+/** The initial leader timeout while a quorum is linked. */
 export const CHARTER_PATIENCE_MS = 30_000;
-/** or for one that it has no link to. */
+/** The same timeout when the leader is not linked. */
 export const AWAY_LEADER_MS = 5_000;
-/** How long members that only meet in turns wait for it. */
+/** The wall-clock timeout, for members that are not online together. */
 export const ABSENCE_MS = 12 * 3_600_000;
 /** How often an open decision looks at the clock. */
 export const DECISION_TICK_MS = 500;
 /** How long a leader waits for the decision on the value before it, which is usually on its way. */
 export const PAUSE_MS = 2_000;
-/** How long members show each other their earlier votes before they decide in the new way. */
+/** How long members exchange legacy votes before running consensus. */
 export const EXCHANGE_MS = 10_000;
-/** In how many iterations nothing is decided but what most had voted for earlier. */
+/** The number of iterations in which only the value with the most legacy votes is acceptable. */
 export const EARLIER_VOTES_ITERATIONS = 3;
 /** How far in the future a version may be dated, in the first iteration; four times as far in each further one. */
 export const CLOCK_TOLERANCE_MS = 10 * 60_000;

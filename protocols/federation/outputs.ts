@@ -1,11 +1,11 @@
 /** Outputs of the membership machine. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { EffectCollector } from "../effects.ts";
+import type { CharterChain, ForkProof } from "./charter/chain.ts";
 import type { ChangeRequest } from "./charter/changeRequest.ts";
 import type { FederationMessage } from "./messages.ts";
-import type { CharterChain, ForkProof } from "./charter/chain.ts";
 
-/** A waiting request as people see it. */
+/** A pending request with its verdicts, for display. */
 export interface PendingRequest {
 	readonly requestId: string;
 	readonly request: ChangeRequest;
@@ -27,7 +27,7 @@ export type FederationOutput =
 	| { readonly kind: "refused"; readonly by: PeerId; readonly code: string; readonly reason: string }
 	/** This node is no member any more. */
 	| { readonly kind: "left"; readonly version: number; readonly expelledFor?: string | undefined }
-	/** Two certified versions at one height: raise the alarm, stop trusting either. */
+	/** Two different charters are certified for one version. Neither can be trusted. */
 	| { readonly kind: "fork"; readonly proof: ForkProof };
 
 /** Collects the effects of one step of the membership machine. */

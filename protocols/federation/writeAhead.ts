@@ -34,7 +34,7 @@ const promiseSchema = z.discriminatedUnion("kind", [
 
 export type FederationWriteAhead = z.infer<typeof promiseSchema>;
 
-/** The version that a promise is about; undefined for those that are not about one. */
+/** Returns the charter version that a write-ahead record concerns, if any. */
 export function versionOf(promise: FederationWriteAhead): number | undefined {
 	if (promise.kind === "vote") return promise.proposal.charter.version;
 	return "version" in promise ? (promise.version as number) : undefined;
@@ -44,7 +44,9 @@ export function encodeWriteAhead(promise: FederationWriteAhead): Uint8Array {
 	return encodeCanonical(promise as never);
 }
 
-/** @throws AlthingError `federation.corrupt_promise`: a node that lost its promises must not vote. */
+/**
+ * @throws AlthingError `federation.corrupt_promise`; a node that has lost write-ahead records must not vote
+ */
 export function decodeWriteAhead(bytes: Uint8Array): FederationWriteAhead {
 	try {
 		return promiseSchema.parse(decodeCanonical(bytes, 4 * 1024 * 1024));

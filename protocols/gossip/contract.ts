@@ -8,9 +8,9 @@ export interface GossipJobOptions {
 	readonly self: SigningKey;
 	readonly federationId: string;
 	readonly jobId: string;
-	/** Of everything participants agree on: a model of another plan is none of this job's. */
+	/** Hash of the agreed configuration. It binds each signed model to this job's plan. */
 	readonly configHash: Uint8Array;
-	/** Whose models this node takes, with their weights, in a fixed order. */
+	/** The neighbors whose models this node averages, with their weights, in a fixed order. */
 	readonly neighbours: readonly { readonly peer: PeerId; readonly weight: number }[];
 	readonly rounds: number;
 	/** Of a released model. */
@@ -50,7 +50,7 @@ export type GossipTaskResult =
 	| {
 			readonly kind: "trained";
 			readonly model: Uint8Array;
-			/** Of the state the round started from, on this site's own held-out records; leaves the node for nobody. */
+			/** Metrics of the round's initial state on the local test set. They never leave the node. */
 			readonly metrics: Readonly<Record<string, number>>;
 	  }
 	| { readonly kind: "charged" }
@@ -65,7 +65,7 @@ export type GossipTaskResult =
 
 /** What a job tells its surroundings. */
 export type GossipOutput =
-	/** This node's model of the round is promised and leaves: what paid for it is spent. */
+	/** This round's model is persisted and sent, so its privacy budget is spent. */
 	| { readonly kind: "released"; readonly round: number }
 	/** An exchange is over; the state after it is this node's model. */
 	| {
@@ -78,7 +78,7 @@ export type GossipOutput =
 			readonly metrics: Readonly<Record<string, number>>;
 			readonly state: Uint8Array;
 	  }
-	/** Most neighbours are further: rounds that this node was away for are left out, and not paid for. */
+	/** Most neighbors are further ahead, so this node skips these rounds without being charged. */
 	| { readonly kind: "skipped"; readonly from: number; readonly to: number }
 	/** No neighbour answers: the job waits, rather than spend budget alone. */
 	| { readonly kind: "isolated"; readonly round: number }

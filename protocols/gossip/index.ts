@@ -1,16 +1,16 @@
 /**
- * Gossip averaging: training without a coordinator and without a global sum.
+ * Decentralized training by gossip averaging, without a coordinator or secure aggregation.
  *
- * Every node holds a model of its own. In each round it trains, releases the result to its neighbours,
- * and moves towards theirs; over a sparse expander all models come together. A release is paid for and
- * durable before it leaves, signed and bound to its round, and there is one for each round.
+ * Each node keeps its own model. In every round it trains, releases the result to its neighbors and averages
+ * with theirs, so models converge over a sparse expander graph. A node releases one model per round, which it
+ * charges, persists and signs before sending.
  *
  * @example
  * ```ts
  * const job = new GossipJob({ self, federationId, jobId, configHash, neighbours, rounds, ... });
  * perform(job.start(now));
  * perform(job.receive(from, decodeGossipMessage(bytes), now, blob));
- * // on output { kind: "round", state }: this node's model; on { kind: "done" }: the end
+ * output { kind: "round", state } has this node's model; { kind: "done" } ends the job
  * ```
  */
 export type {

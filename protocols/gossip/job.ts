@@ -188,7 +188,7 @@ export class GossipJob
 		out.work(`charge/${this.#round}`, { kind: "charge", round: this.#round });
 	}
 
-	/** The budget is charged: the model is promised, durably, and leaves. */
+	/** After the budget is charged, persists the model and sends it. */
 	#afterCharge(out: Collector, result: GossipTaskResult | Error): void {
 		const model = this.#trained;
 		if (result instanceof Error || model === undefined) {
@@ -220,8 +220,8 @@ export class GossipJob
 	}
 
 	/**
-	 * Ends the exchange when nobody is waited for any more. Nobody goes on alone: training on without a
-	 * neighbour would spend budget on a model that nobody shares.
+	 * Ends the exchange once no neighbor is awaited. An isolated node waits, because continuing would spend
+	 * budget on a model that it cannot share.
 	 */
 	#advance(out: Collector): void {
 		if (this.#phase !== "exchanging") return;

@@ -55,7 +55,7 @@ export function bytesNeeded(records: readonly Uint8Array[]): string[] {
 	return [state, model].flatMap((hash) => (hash === undefined ? [] : [toHex(hash)]));
 }
 
-/** Rounds in which this node has promised a model, in order. */
+/** Returns the rounds in which this node released a model, in order. */
 export function roundsReleased(records: readonly Uint8Array[]): number[] {
 	return records.map(decodeWriteAhead).flatMap(({ kind, round }) => (kind === "released" ? [round] : []));
 }

@@ -39,11 +39,11 @@ export function clippingGroups(model: Model, mode: Clipping["mode"]): number[][]
 const ROUNDING = 2 ** -24;
 
 /**
- * The norm of each group that the engine aims at, so that no example's contribution exceeds the
- * clipping norm, the bound that the privacy account relies on, for all the rounding of float32. A sum
- * of n squares in any order is off by at most about n roundings (Higham 2002, section 4.2), and a few
- * more follow it. Squares are summed over the last axis of a gradient, then over the others.
- * @throws AlthingError `learning.invalid_argument` for norms that are not positive, or not one a layer.
+ * Returns each group's target norm, slightly below the clipping norm, so that float32 rounding cannot push an
+ * example above the bound that privacy accounting assumes. A sum of n squares in any order is off by at most
+ * about n roundings (Higham 2002, section 4.2), and a few more follow. Squares are summed over a gradient's
+ * last axis first, then over the others.
+ * @throws AlthingError `learning.invalid_argument` if a norm is not positive or there is not one per layer
  */
 export function clippingTargets(model: Model, clipping: Clipping): Float32Array {
 	const norms = clipping.mode === "perLayer" ? clipping.norms : [clipping.norm];

@@ -28,8 +28,8 @@ export function float32FromBytes(bytes: Uint8Array): Float32Array {
 }
 
 /**
- * The same, where possible in the memory of the bytes themselves: who writes to one writes to the other.
- * @throws AlthingError `learning.invalid_bytes` when the length is no multiple of 4.
+ * Like {@link float32FromBytes}, but shares memory with `bytes` where possible.
+ * @throws AlthingError `learning.invalid_bytes` if the length is not a multiple of 4
  */
 export function float32InBytes(bytes: Uint8Array): Float32Array {
 	const { buffer, byteOffset, length } = bytes;

@@ -12,8 +12,8 @@ export interface DescentRule {
 	/** Heavy-ball momentum inside the site, in [0, 1); it begins anew with every round. 0 by default. */
 	readonly momentum?: number;
 	/**
-	 * Pulls the parameters towards an anchor: adds weight (p - anchor), weight >= 0. With the common
-	 * parameters as the anchor FedProx (Li et al. 2020, arXiv:1812.06127), for a personal model Ditto.
+	 * Adds weight (p - anchor) to the gradient, with weight >= 0. This is FedProx (Li et al. 2020,
+	 * arXiv:1812.06127) for the global model and Ditto for a personal one.
 	 */
 	readonly proximal?: { readonly weight: number; readonly anchor: Float32Array };
 	/** Added to every gradient: c - c_i of SCAFFOLD (Karimireddy et al. 2020, arXiv:1910.06378). */

@@ -104,8 +104,8 @@ export interface PrivateLocalTrainingPlan extends DescentRule {
 	readonly steps: number;
 	readonly clipping: Clipping;
 	/**
-	 * Public number every noisy sum is divided by, > 0. Never the size of the sample or of the data
-	 * set: both tell whether a record is present.
+	 * The public divisor of every noisy sum, > 0. It must not be the size of the sample or dataset, since
+	 * either reveals whether a record is present.
 	 */
 	readonly expectedBatchSize: number;
 	/** The Poisson sample of this step: row numbers of the data, each record independently with the accounted rate. */
@@ -115,9 +115,9 @@ export interface PrivateLocalTrainingPlan extends DescentRule {
 }
 
 /**
- * DP-SGD at the site: each step releases (clipped sum + noise) / expected batch size to the local
- * parameters, so the delta is as private as the caller's account of sampling and noise says.
- * @throws AlthingError `learning.invalid_argument`, `learning.not_finite`.
+ * Runs local DP-SGD. Each step applies (clipped sum + noise) / expected batch size, so the update has the
+ * guarantee that the caller's sampling and noise provide.
+ * @throws AlthingError `learning.invalid_argument`, `learning.not_finite`
  */
 export async function trainLocallyInPrivate(
 	trainer: Trainer,

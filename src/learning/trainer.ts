@@ -22,7 +22,7 @@ export type { Batch } from "./batch.ts";
 export interface GradientSum {
 	/** In the order of the flat parameter vector. In double precision it is the caller's own. */
 	readonly sum: Vector;
-	/** Unclipped loss over the examples whose loss is finite; the site's own diagnostic, not private. */
+	/** The unclipped loss over examples with a finite loss. It is a local diagnostic and is not private. */
 	readonly lossSum: number;
 	/** Rows of the batch, whether they contributed or not. */
 	readonly examples: number;
@@ -41,7 +41,7 @@ export interface Evaluation {
 	readonly examples: number;
 }
 
-/** Arrays passed in are read until the promise settles: do not write to them before. */
+/** Do not modify an argument array until the returned promise settles. */
 export interface Trainer {
 	readonly parameterCount: number;
 	/** Which runtime computes. */
@@ -83,7 +83,7 @@ export async function createTrainer(options: TrainerOptions): Promise<Trainer> {
 	return new BatchedTrainer(model, await createBackend(model, options));
 }
 
-/** Of a network that another process computes: it knows its size, and nothing more. */
+/** Returns a stub for a network that an external trainer computes. It only knows the parameter count. */
 function elsewhere(count: number): Trainer {
 	const refuse = async (): Promise<never> => {
 		throw new AlthingError(

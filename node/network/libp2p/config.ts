@@ -25,7 +25,7 @@ const PREFIX = "althing";
 type Services = { gate: object; identifyPush: IdentifyPush; dht: KadDHT; pubsub: GossipSub };
 export type Node = Libp2p<Services>;
 
-/** Protocols a stranger may use: what it takes to search the DHT for the federation. */
+/** Returns the protocols that non-members may use, which are those needed to search the DHT. */
 export function openProtocols(names: FederationNames): string[] {
 	return [`/${PREFIX}/id/1.0.0`, `/${PREFIX}/id/push/1.0.0`, `/${PREFIX}/ping/1.0.0`, names.kad];
 }

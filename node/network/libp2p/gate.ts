@@ -11,7 +11,7 @@ import type { Conduct } from "./limits/conduct.ts";
 import type { TrafficMeter } from "./limits/traffic.ts";
 import type { PeerClass } from "./options.ts";
 
-/** What of libp2p's registrar the gate stands in front of. */
+/** The part of libp2p's registrar that the gate wraps. */
 interface Registrar {
 	handle(protocol: string, handler: StreamHandler, options?: StreamHandlerOptions): Promise<void>;
 	register(protocol: string, topology: Topology): Promise<string>;
@@ -95,7 +95,7 @@ export class Gate {
 		return count;
 	}
 
-	/** Tells gossip and other members' protocols of a peer, now that it has accepted our hello. */
+	/** Notifies gossipsub and other members-only protocols of a peer that has accepted our hello. */
 	linked(peer: PeerId): void {
 		const waiting = this.#waiting.get(peer) ?? [];
 		this.#waiting.delete(peer);

@@ -22,7 +22,7 @@ export function announcementId(message: Message): Uint8Array {
 	return hash.update(message.data).digest();
 }
 
-/** What of gossipsub's router its types keep to themselves. */
+/** The gossipsub router members that its public types omit. */
 interface Router {
 	readonly streamsOutbound: ReadonlyMap<PeerId, unknown>;
 	sendRpc(peer: PeerId, rpc: { messages: { data?: Uint8Array }[] }): boolean;
@@ -75,8 +75,8 @@ export class Gossip {
 				deps.conduct.fault(relay, "network.bad_announcement", FAULT_POINTS.minor * 4);
 				return TopicValidatorResult.Reject;
 			}
-			// The author, not the relay: an expelled member's words must not pass through members.
-			// Ignored, not rejected: the relay may be a charter version ahead of us.
+			// Check the author rather than the relay, so that members do not forward an expelled member's
+			// announcements. Ignore rather than reject, because the relay may be a charter version ahead.
 			const author = message.from.toString();
 			return deps.classify(author) === "member" ? TopicValidatorResult.Accept : TopicValidatorResult.Ignore;
 		};

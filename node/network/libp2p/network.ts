@@ -92,7 +92,7 @@ export class Libp2pNetwork implements Network {
 	readonly #learned = new Map<PeerId, Set<string>>();
 	readonly #reachedAt = new Map<PeerId, string>();
 	readonly #queues = new Map<string, Promise<unknown>>();
-	/** By member: of unanswered messages whose payloads are in their frames. Nothing overtakes those. */
+	/** Bytes of unacknowledged inline payloads, by member. Nothing can overtake them. */
 	readonly #inlineBytes = new Map<PeerId, number>();
 	readonly #observers = new Set<(peer: PeerId, connected: boolean) => void>();
 	readonly #closers: (() => void | Promise<void>)[] = [];
@@ -279,7 +279,7 @@ export class Libp2pNetwork implements Network {
 		const roomBytes = MAX_INLINE_BYTES - (this.#inlineBytes.get(to) ?? 0);
 		const isInline = payloadBytes > 0 && sizeBytes <= Math.max(ALWAYS_INLINE_BYTES, roomBytes);
 		const ask = (link: Link, transfer: string): Promise<Frame> => {
-			// Without it this would be another message than the one that the audit log tells of.
+			// Sending without the payload would differ from the message that the audit log records.
 			if (payloadBytes > 0 && transfer === "" && packet.blob?.length === 0)
 				throw unreachable(to, "a payload's memory was released before it was sent");
 			if (!isInline)
@@ -399,7 +399,7 @@ export class Libp2pNetwork implements Network {
 		});
 	}
 
-	/** Counts what a protocol found wrong in a peer's messages: with too much of it the peer is cut off for a while. */
+	/** Counts a protocol fault against a peer. Repeated faults cause a temporary ban. */
 	reportFault(peer: PeerId, code: string): void {
 		this.#conduct.fault(peer, code, PROTOCOL_FAULT_POINTS);
 	}

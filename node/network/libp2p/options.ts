@@ -2,7 +2,7 @@
 import type { Registry } from "prom-client";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 
-/** What a peer is to this node: see `gate.ts` for what each may do. */
+/** A peer's relation to this node. `gate.ts` defines what each class may do. */
 export type PeerClass = "member" | "candidate" | "stranger";
 
 /** The charter as the network needs it; it is asked again at every message. */
@@ -28,9 +28,9 @@ export interface NetworkLog {
 export interface NetworkLimits {
 	/** Largest payload in bytes, each way. */
 	readonly maxBlobBytes: number;
-	/** Payloads held in memory at once while arriving or waiting for their message: so many small ones, and large ones. */
+	/** The maximum number of payloads held in memory, counted separately for small and large ones. */
 	readonly payloadPermits: number;
-	/** What they take together; a larger one comes alone. */
+	/** Their total size. A larger payload is received exclusively. */
 	readonly payloadMemoryBytes: number;
 	/** Of those, at most this many for one peer. */
 	readonly payloadPermitsPerPeer: number;

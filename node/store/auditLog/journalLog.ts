@@ -244,5 +244,5 @@ function entryOf(leaf: Uint8Array): Entry {
 	return JSON.parse(utf8.decode(leaf));
 }
 
-/** A journal that refuses one record refuses all after it. */
+/** Ignores an append error. The journal rejects every later append too, so the next one reports it. */
 function toldByNext(): void {}

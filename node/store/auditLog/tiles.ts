@@ -18,7 +18,7 @@ export const TILE_ENTRIES = 2 ** TILE_HEIGHT;
 const JOB_CHARACTERS = 10;
 const MAX_JOBS = 32;
 
-/** What a tile's entries are about, so that a search can pass it by. */
+/** The types, jobs and time range of a tile's entries, which let a search skip the tile. */
 export interface Topics {
 	readonly types: string[];
 	/** Beginnings of ids; null where there are too many to list. */

@@ -21,7 +21,7 @@ import { encodeWriteAhead, type FederationWriteAhead } from "../writeAhead.ts";
 import { Gathering } from "./gathering.ts";
 import { PendingRequests } from "./pendingRequests.ts";
 
-/** What the organization answers without asking a person. */
+/** Decides which requests the organization approves automatically. */
 export interface MembershipPolicy {
 	autoApprove(request: ChangeRequest): boolean;
 }
@@ -78,7 +78,7 @@ export class Approvals {
 	 */
 	ask(chain: CharterChain, change: Change): (out: Out, nowMs: number) => void {
 		const { self, unixMs } = this.#options;
-		// Of two requests about one question the newer counts, also after this node's clock went back.
+		// The newer of two requests on a subject wins, so the time must increase even if the clock went back.
 		const requestedMs = Math.max(unixMs(), this.pending.newestOf(self.peer) + 1);
 		const requestedAt = new Date(requestedMs).toISOString();
 		const request = signChangeRequest(self, chain.federationId, requestedAt, change);
@@ -121,7 +121,7 @@ export class Approvals {
 			out.fault(blame(from, "federation.bad_signature", "sent a verdict whose signature does not match"));
 		}
 		if (outcome !== true) return;
-		// It may be long until this member is met again, and this node may restart before.
+		// Persist it: this node may restart before it next meets that member.
 		if (!this.#options.isQuorumLinked()) out.persist(encodeWriteAhead({ kind: "verdict", verdict }));
 		this.#gathering.news(nowMs);
 		out.output({ kind: "pending", requests: this.pending.list(chain) });
@@ -182,7 +182,7 @@ export class Approvals {
 	}
 }
 
-/** Answers a candidate that shows a ticket of this federation; strangers learn nothing. */
+/** Sends a refusal to a candidate with a valid ticket of this federation. Other peers get no answer. */
 function refuse(out: Out, chain: CharterChain, from: PeerId, request: ChangeRequest, error: unknown): void {
 	const { change, author } = request;
 	if (change.kind !== "join" || from !== author || !(error instanceof AlthingError)) return;

@@ -13,17 +13,17 @@ import type { Verified } from "../version/proposal.ts";
 import { RequestPace } from "./requestPace.ts";
 
 /**
- * Every member has places of its own, for its requests and for those by its invitations. So whoever
- * fills its places keeps nobody else's request out, least of all the one that expels it.
+ * The pending requests. Each member has its own quota for its requests and invitations, so it cannot crowd
+ * out other requests, including its own expulsion.
  */
 export class PendingRequests implements Verified {
 	readonly #requests = new Map<string, { request: ChangeRequest; verdicts: Map<PeerId, Verdict> }>();
 	readonly #pace = new RequestPace();
 
 	/**
-	 * Takes a request, signed by its author, that applies to the chain's head at `createdAt` (ISO 8601).
-	 * @returns true when it is new; false when it is known, or overtaken by a newer one of its author
-	 * @throws AlthingError when it does not apply, or `federation.too_many_requests`
+	 * Adds a signed request that applies to the chain's head at `createdAt` (ISO 8601).
+	 * @returns false if it is already known or superseded by a newer request of its author
+	 * @throws AlthingError if it does not apply, or `federation.too_many_requests`
 	 */
 	add(chain: CharterChain, request: ChangeRequest, createdAt: string): boolean {
 		const id = requestIdOf(request);
@@ -127,8 +127,8 @@ export class PendingRequests implements Verified {
 	}
 
 	/**
-	 * The open request whose place this one takes if it is newer: a member has one about each question,
-	 * and no more than a few questions besides leaving.
+	 * Returns the pending request that this one would replace. A member has one request per subject and at most
+	 * MAX_MOTIONS subjects besides leaving.
 	 */
 	#rivalOf(request: ChangeRequest): ChangeRequest | undefined {
 		const own = [...this.#requests.values()]

@@ -18,7 +18,7 @@ export class RequestPace {
 	}
 }
 
-/** For a candidate its inviter answers. To leave is always possible, whatever else somebody asked for. */
+/** Join requests count against the inviter. Leaving has its own quota, so it is always possible. */
 function ownerOf({ author, change }: ChangeRequest): string {
 	if (change.kind === "join") return `join ${change.ticket.inviter}`;
 	return change.kind === "leave" ? `leave ${author}` : author;

@@ -253,8 +253,8 @@ export class CharterChain implements ChainHistory {
 	}
 
 	/**
-	 * The chain with another newest version, when this one's was certified by votes of one phase and `link` was
-	 * decided: the decision wins, and nobody is guilty. Undefined when it is not so.
+	 * Returns the chain with its head replaced by `link`, if the head has a legacy certificate and `link` was
+	 * decided by consensus. No member is at fault in that case. Otherwise returns undefined.
 	 * @throws AlthingError `federation.invalid_chain`
 	 */
 	amended(link: ChainLink): CharterChain | undefined {

@@ -69,7 +69,7 @@ export const verdictSchema = z.strictObject({
 	signature: signatureBytes,
 });
 
-/** A member's opinion on a request; it is the vote on the next charter version that binds. */
+/** A member's approval or rejection of a request. Only the consensus vote on the next version is binding. */
 export type Verdict = z.infer<typeof verdictSchema>;
 
 export function signVerdict(

@@ -6,7 +6,7 @@ export const federationName = z
 	.string()
 	.regex(/^[a-z0-9][a-z0-9._-]{0,62}$/, "must be 1-63 of a-z 0-9 . _ - and begin with a letter or digit");
 
-/** Shown to people as is, so no control or direction characters that could disguise it. */
+/** Displayed verbatim, so control and bidirectional characters are forbidden. */
 export const organizationName = z
 	.string()
 	.min(1)

@@ -8,7 +8,10 @@ export function protectionOf(charter: Charter): string {
 	return `${guaranteeOf(charter)}; ${remedyOf(charter)}.`;
 }
 
-/** The key is not named: members that held it when the federation was smaller may know it (docs/keys.md). */
+/**
+ * The sentence omits the threshold key, which members of an earlier, smaller federation may know
+ * (docs/explanation/threshold-cryptography.md).
+ */
 function guaranteeOf(charter: Charter): string {
 	const electorate = electorateOf(charter);
 	const { corruption } = electorate;

@@ -29,12 +29,12 @@ export interface Verified {
 }
 
 /**
- * Checks that a proposal may be decided as successor of the chain's head: made of valid changes only, each approved
- * by a quorum of the current members (leaving needs no approval). The same for every member, whatever else it knows.
- * All that costs no signature comes first, and the first one that does not match ends the check.
- * @returns the proposal with only the approvals that were checked. Keep and pass on this one: a leader could pad its
- * own until it no longer fits into a message beside the certificates of a later iteration.
- * @throws AlthingError `federation.invalid_proposal` saying why not
+ * Checks that a proposal is a valid successor of the chain's head: every change applies and, except for
+ * leaving, has a quorum of approvals. The result is the same at every member. Cheap checks run first, and the
+ * first invalid signature ends the check.
+ * @returns the proposal with only the verified approvals. Store and forward this one, because a leader could
+ *   pad the original until it no longer fits in a message with later certificates.
+ * @throws AlthingError `federation.invalid_proposal`
  */
 export function checkProposal(
 	chain: CharterChain,
@@ -103,7 +103,10 @@ function countedApprovals(
 	return [...approving.values()].slice(0, quorum(electorate));
 }
 
-/** Members in the order in which they lead the decision on the next version: by hash, so nobody chooses its place. */
+/**
+ * Returns the leader order for the next version. It is derived by hashing, so a member cannot pick its
+ * position.
+ */
 export function leadersOf(chain: CharterChain): PeerId[] {
 	const version = chain.head.version + 1;
 	const rank = (peer: PeerId) =>

@@ -207,7 +207,7 @@ function maxPool(
 	};
 }
 
-/** Whole numbers to places in a table; what is none becomes 0. */
+/** Converts token values to table indices. Out-of-range values become 0. */
 function places(indices: tf.Tensor, count: number): tf.Tensor {
 	return tf.cast(tf.where(isWithin(indices, count), indices, tf.zerosLike(indices)), "int32");
 }

@@ -80,7 +80,7 @@ export function createOnnxBackend(model: Model, threads = 1): Backend {
 		const block = inputShapeOf(model).length === 3 ? await channelBlock() : undefined;
 		const ops = block === undefined ? new GraphEmitter() : new BlockedEmitter(block, size);
 		const file = compileProgram(ops, model, kind, size);
-		// Threads that scatter to one row lose each other's terms, and clipping would bound nothing.
+		// Threads that scatter to the same row race and lose terms, which would break the clipping bound.
 		const scatters = ops.nodes.some(({ opType }) => opType === "ScatterND");
 		return await createSession(file, scatters ? 1 : threads);
 	};

@@ -7,7 +7,7 @@ import { columnsOf, featuresSchema } from "../../data/features/featureColumns.ts
 import { type DatasetSchema, labelSchema } from "../../data/schema.ts";
 import type { Model } from "../model.ts";
 
-/** The part of a public data description that a model depends on. */
+/** The part of a dataset schema that a model depends on. */
 export type DescribedRecords = Pick<DatasetSchema, "features" | "label">;
 
 /** As files carry it. */

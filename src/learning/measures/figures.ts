@@ -15,7 +15,7 @@ import {
 } from "./shares.ts";
 import type { Tally } from "./tally.ts";
 
-/** A measure is absent where it is not defined: for the other task, or an AUC where all labels are one. */
+/** A metric is absent where it is undefined, such as for another task or for the AUC of a single class. */
 export interface Measures<Figure = number> {
 	readonly accuracy?: Figure | undefined;
 	/** Area under the ROC curve; with more than two classes the mean of each against the rest. */
@@ -50,7 +50,7 @@ interface Comparison {
 	readonly gaps: Compared<Estimated>;
 }
 
-/** A figure is absent where there are no records for it, or too few for the noise. */
+/** A metric is absent if it has no records, or too few relative to the noise. */
 export interface Figures {
 	readonly records: number;
 	readonly measures: Measures<Estimated>;

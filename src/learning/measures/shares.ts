@@ -24,7 +24,7 @@ export interface Share {
 
 export const Z_95 = 1.959963984540054;
 
-/** Whether a noisy count shows that there are records at all. A ratio to a count that does not says nothing. */
+/** Whether a noisy count is significantly above zero. Ratios to smaller counts are meaningless. */
 export function standsOut(count: number, noiseVariance: number): boolean {
 	return count > 3 * Math.sqrt(noiseVariance);
 }
@@ -91,9 +91,10 @@ export const reachBelow = ({ value, interval }: Estimated) => value - interval[0
 export const reachAbove = ({ value, interval }: Estimated) => interval[1] - value;
 
 /**
- * The largest share less the smallest, of disjoint sets of records. Chance alone makes that positive, so the interval
- * is made of Newcombe's for all differences at once (Bonferroni): it begins at 0 unless a gap is shown.
- * @returns undefined unless two shares can be estimated; those that cannot are left out
+ * Returns the largest difference between proportions of disjoint groups. Sampling error alone makes it
+ * positive, so the interval combines Newcombe intervals for all pairs with a Bonferroni correction. It starts
+ * at 0 unless a gap is significant.
+ * @returns undefined unless at least two proportions can be estimated; the others are ignored
  */
 export function gap(shares: readonly Share[]): Estimated | undefined {
 	const known = shares.filter((share) => estimated(share) !== undefined);

@@ -92,7 +92,7 @@ export class Tally {
 		this.sumsTouched = SUMS_A_SHARE * sharesTouched + this.#ranked.length;
 	}
 
-	/** Never fails on what a model says: an error would tell of a record. */
+	/** Never throws because of a prediction, since an error would leak information about a record. */
 	add({ predictions, reference, groups, site = -1 }: TalliedRecords): void {
 		const { classes, labels } = predictions;
 		for (let row = 0; row < labels.length; row++) {

@@ -8,8 +8,8 @@ import { levelFailure } from "../../../store/levelFailure.ts";
 import type { NetworkLog } from "../options.ts";
 
 /**
- * Opens or makes the address book; a damaged one begins anew, since peers tell their addresses again.
- * Throws `network.store_locked`, `network.store_unreadable`.
+ * Opens or creates the address book. A damaged one is reset, since peers announce their addresses again.
+ * @throws AlthingError `network.store_locked`, `network.store_unreadable`
  */
 export async function openAddressBook(dataDirectory: string, log: NetworkLog): Promise<LevelDatastore> {
 	const path = join(dataDirectory, "peerstore");

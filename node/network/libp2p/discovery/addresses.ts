@@ -7,7 +7,7 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { whyNotListening } from "../../listenFailure.ts";
 import type { NetworkOptions } from "../options.ts";
 
-/** The multiaddr, or undefined when the text is none. */
+/** Parses a multiaddr, or returns undefined if the text is invalid. */
 export function parseAddress(text: string): Multiaddr | undefined {
 	try {
 		return multiaddr(text);
@@ -47,8 +47,8 @@ export function listenError(error: unknown, listen: readonly string[]): unknown 
 }
 
 /**
- * Tries whether a network could listen there, for a node that has none yet.
- * Throws `network.port_taken`, `network.cannot_listen`.
+ * Checks that the listen addresses can be bound, for a node whose network has not started.
+ * @throws AlthingError `network.port_taken`, `network.cannot_listen`
  */
 export async function requireListenable(listen: readonly string[]): Promise<void> {
 	for (const address of listen) {

@@ -6,11 +6,11 @@ import type { Node } from "../config.ts";
 /**
  * Dials one address after another until one answers.
  *
- * libp2p, given all of them, tries them for ten seconds together and each for up to six: two that swallow
- * packets, such as those of a former site, would make a peer unreachable for good.
- * @param timeoutMs for each address
- * @param signal ends it without trying the others
- * @throws AggregateError of what each address answered
+ * libp2p allows ten seconds for all addresses and up to six for each, so two stale addresses that drop
+ * packets would make a peer permanently unreachable.
+ * @param timeoutMs per address
+ * @param signal aborts without trying the remaining addresses
+ * @throws AggregateError with the error of each address
  */
 export async function dialInTurn(
 	node: Pick<Node, "dial">,

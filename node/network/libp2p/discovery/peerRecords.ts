@@ -10,12 +10,11 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 const STRANGERS_BYTES = 4 * 1024 * 1024;
 
 /**
- * What libp2p keeps of peers: members' addresses in the address book, a stranger's for a while in
- * memory, and of the DHT one record a member.
+ * Routes libp2p's records. Members' addresses and one DHT provider record per member go to the address book.
+ * Records of non-members stay in a bounded in-memory cache or are dropped.
  *
- * libp2p writes whatever it hears to the store it is given. Anybody who knows the federation's id
- * could fill a member's disk with records of keys and identities that they make up: 300 in 0.3 s
- * (measured), kept for two days.
+ * libp2p stores everything that it learns. Without this filter, anyone who knows the federation id could fill
+ * a member's disk with records of invented identities.
  */
 export class PeerRecords extends BaseDatastore {
 	readonly #book: Datastore;

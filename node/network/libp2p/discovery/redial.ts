@@ -36,7 +36,7 @@ export class Redialer {
 		this.#connect = deps.connect;
 	}
 
-	/** Sets whom to keep a link with; new ones are dialled soon. */
+	/** Sets the peers to stay linked to, and schedules dials for new ones. */
 	want(peers: Iterable<PeerId>): void {
 		const wanted = new Set(peers);
 		wanted.delete(this.#self);
@@ -53,7 +53,7 @@ export class Redialer {
 		}
 	}
 
-	/** Something changed for the better (an address, a lost link's first try): start over with short pauses. */
+	/** Resets the backoff for a peer, after a new address or a lost link. */
 	poke(peer: PeerId): void {
 		const target = this.#targets.get(peer);
 		if (target === undefined) return;

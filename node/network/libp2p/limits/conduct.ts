@@ -4,9 +4,12 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { NetworkLimits, NetworkLog, PeerClass } from "../options.ts";
 import { TokenBucket } from "./tokenBucket.ts";
 
-/** Points of a fault: {@link PARDON} of them within about a minute disconnect and ban. */
+/**
+ * Penalty points per fault. A peer that exceeds {@link PARDON} within about a minute is disconnected and
+ * banned.
+ */
 export const FAULT_POINTS = { minor: 5, serious: 100 } as const;
-/** Of a message that a protocol refuses: the fifth in a row is one too many. */
+/** Points for a message that a protocol rejects. The fifth in a row causes a ban. */
 export const PROTOCOL_FAULT_POINTS = 20;
 const PARDON = 99;
 const FORGIVEN_PER_SECOND = 2;
@@ -18,7 +21,7 @@ interface Record_ {
 	readonly bytesClass: PeerClass;
 }
 
-/** Keeps the rates and the faults of peers, and cuts off those that go too far. */
+/** Tracks peers' rates and faults, and bans peers that exceed the limits. */
 export class Conduct {
 	readonly #limits: NetworkLimits;
 	readonly #log: NetworkLog;

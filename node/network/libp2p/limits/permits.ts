@@ -10,8 +10,8 @@ interface Waiter {
 }
 
 /**
- * A semaphore with a total and a share per key, first come first served among those that may go. Together they hold so
- * many bytes; who asks for more than that goes alone.
+ * A FIFO semaphore with a total limit, a per-key limit and a byte limit. A request above the byte limit runs
+ * exclusively.
  */
 export class PermitPool {
 	readonly #total: number;
@@ -32,12 +32,12 @@ export class PermitPool {
 		return this.#taken;
 	}
 
-	/** True when nobody could get a permit for so many bytes right now, whoever it is. */
+	/** Whether no key could get a permit of this size now. */
 	full(sizeBytes = 0): boolean {
 		return this.#taken >= this.#total || (this.#taken > 0 && this.#takenBytes + sizeBytes > this.#totalBytes);
 	}
 
-	/** True when nobody could get a permit for `key` right now. */
+	/** Whether `key` could not get a permit of this size now. */
 	exhausted(key: string, sizeBytes = 0): boolean {
 		return this.full(sizeBytes) || this.#hasShare(key);
 	}
@@ -77,12 +77,12 @@ export class PermitPool {
 	#serve(): void {
 		for (let at = 0; at < this.#waiting.length; ) {
 			const { key, sizeBytes, grant } = this.#waiting[at] as Waiter;
-			// Who has its share waits for itself alone: nobody else may be held up by it.
+			// A key at its own limit must not block other keys.
 			if (this.#hasShare(key)) {
 				at += 1;
 				continue;
 			}
-			// Small ones do not slip past a large one for ever.
+			// Stop here, so that small requests cannot starve a large one.
 			if (this.full(sizeBytes)) return;
 			this.#waiting.splice(at, 1);
 			grant(this.#take(key, sizeBytes));

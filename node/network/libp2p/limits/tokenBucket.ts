@@ -1,4 +1,7 @@
-/** Lets `rate` units per second through, with bursts up to `burst`. Time is handed in, in ms. */
+/**
+ * A token bucket that allows `rate` units per second with bursts up to `burst`. The caller passes the time in
+ * milliseconds.
+ */
 export class TokenBucket {
 	readonly #ratePerMs: number;
 	readonly #burst: number;
@@ -12,7 +15,7 @@ export class TokenBucket {
 		this.#atMs = nowMs;
 	}
 
-	/** Takes `units` and answers true, or takes nothing and answers false. */
+	/** Consumes `units` if they are available, and returns whether they were. */
 	take(units: number, nowMs: number): boolean {
 		this.#refill(nowMs);
 		if (this.#level < units) return false;
@@ -20,7 +23,9 @@ export class TokenBucket {
 		return true;
 	}
 
-	/** Takes `units` now, on credit if need be, and answers how many ms the caller must wait first. */
+	/**
+	 * Consumes `units`, going into debt if necessary, and returns the milliseconds that the caller must wait.
+	 */
 	reserve(units: number, nowMs: number): number {
 		this.#refill(nowMs);
 		this.#level -= units;

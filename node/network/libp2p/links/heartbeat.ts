@@ -1,4 +1,4 @@
-/** One timer for all links: a node wakes once in a beat, however many members it has, and their pings leave together. */
+/** One timer for all links, so that the node wakes once per interval regardless of the number of members. */
 export class Heartbeat {
 	readonly #intervalMs: number;
 	readonly #beats = new Set<() => void>();

@@ -5,12 +5,12 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { malformed } from "../wire/frames.ts";
 import type { SpokenVersion } from "./peerVersions.ts";
 
-/** What each side of a link tells the other before anything else. */
+/** The first message that each side of a link sends. */
 export interface Hello extends SpokenVersion {
 	readonly federation: string;
 	/** Height of the newest charter the node knows. */
 	readonly charterVersion: number;
-	/** What the node accepts, so that the other can keep within it. */
+	/** The node's limits, so that the peer can stay within them. */
 	readonly messagesPerSecond: number;
 	readonly maxBlobBytes: number;
 }

@@ -40,11 +40,11 @@ export interface LinkDeps {
 }
 
 /**
- * Our half of a link: one long-lived stream on which we ask and the peer answers. Its own
- * questions come on the stream it opened (`serve.ts`).
+ * This node's half of a link: a long-lived stream on which it sends requests and the peer responds. The
+ * peer's requests arrive on its own stream (`serve.ts`).
  *
- * What is not answered when the stream ends is rejected with `network.unreachable`, never
- * silently lost; the peer may have received it.
+ * When the stream ends, pending requests reject with `network.unreachable`, although the peer may have
+ * received them.
  */
 export class Link {
 	readonly peer: PeerId;
@@ -212,7 +212,7 @@ export class Link {
 			}
 			return;
 		}
-		// An answer to a question that has timed out here is late, not wrong.
+		// Ignore a response to a request that has already timed out.
 		this.#pending.get(frame.id)?.resolve(frame);
 	}
 

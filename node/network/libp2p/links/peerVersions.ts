@@ -4,7 +4,7 @@ import type { PeerState } from "../../port.ts";
 import { upgradeNotes } from "../../upgrades.ts";
 import type { NetworkLog } from "../options.ts";
 
-/** What a node says of itself in every version of the hello. */
+/** The version fields that every hello contains. */
 export interface SpokenVersion {
 	readonly protocolVersion: number;
 	/** Name and version of its software, e.g. `althing 0.2.0`. */

@@ -47,7 +47,7 @@ export interface ServeDeps {
 	readonly onMismatch: (connection: Connection, mismatch: VersionMismatch) => void;
 }
 
-/** Answers what peers ask on the control streams they open. */
+/** Serves the control streams that peers open. */
 export class ControlServer {
 	readonly #deps: ServeDeps;
 	readonly #answering = new Map<PeerId, number>();
@@ -223,7 +223,7 @@ export class ControlServer {
 			this.#write(wire, encodeFrame(FRAME.response, frame.id, { transfer, body: answer.body }));
 		} catch (error) {
 			this.#deps.log.debug({ peer, method: frame.name, error: String(error) }, "request handler failed");
-			// Only what was thrown for others to read crosses the wire.
+			// Only AlthingError messages are meant for peers. Other errors stay in the local log.
 			const told =
 				error instanceof AlthingError
 					? { code: error.code, message: error.message }

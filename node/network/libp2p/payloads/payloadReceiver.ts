@@ -25,8 +25,8 @@ import {
 } from "./payloadFormat.ts";
 
 /**
- * What part of the memory is for small payloads, each of which takes an even share of it: they never wait for large ones,
- * of which one that comes slowly keeps its room for minutes.
+ * The fraction of payload memory reserved for small payloads, so that they never wait minutes behind a slow
+ * large one.
  */
 const SMALL_PART = 1 / 16;
 

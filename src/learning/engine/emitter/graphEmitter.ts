@@ -222,8 +222,8 @@ export class GraphEmitter implements RowOperations<string> {
 		return {
 			output,
 			backward: (error) => {
-				// Places count through the whole batch, and for a window that holds no number they are no
-				// place at all. Within each example, and clamped, no record reaches another one's errors.
+				// Indices run over the whole batch and are undefined for a window of NaNs. Reducing them modulo
+				// the example's size keeps one record from affecting another's gradient.
 				const rows = this.reshape(places, [-1, pooled]);
 				const within = this.emit("Mod", [rows, this.#integers([size])]);
 				const zeros = this.emit("ConstantOfShape", [this.emit("Shape", [this.reshape(x, [-1, size])])]);
@@ -308,7 +308,7 @@ export class GraphEmitter implements RowOperations<string> {
 		return transposedPlanes(this);
 	}
 
-	/** Whole numbers to places in a table; what is none becomes 0. */
+	/** Converts token values to table indices. Out-of-range values become 0. */
 	#places(indices: string, count: number): string {
 		return this.#cast(this.emit("Where", [this.#isWithin(indices, count), indices, this.constant(0)]), INT64);
 	}

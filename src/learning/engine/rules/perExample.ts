@@ -16,11 +16,11 @@ const SQUARE_UNDERFLOW = 2 ** -90;
 const ROUNDING = 2 ** -24;
 
 /**
- * From the gradients themselves. What is measured is what is summed, so however inexactly they were
- * computed no example counts more than its norm allows.
- * @param gradients [rows, m, columns] or [rows, columns]: G of every example
- * @param shape of the parameter tensor, m columns values
- * @param plainSum the sum over the examples, where there is a cheaper way than through `gradients`
+ * Computes norms and sums from instantiated per-example gradients. The measured values are the summed values,
+ * so rounding errors in computing them cannot break the clipping bound.
+ * @param gradients G of every example, [rows, m, columns] or [rows, columns]
+ * @param shape the parameter tensor's shape, with m x columns values
+ * @param plainSum a cheaper unclipped sum, if there is one
  */
 export function instantiated<T>(
 	ops: TensorOperations<T>,
@@ -50,11 +50,12 @@ export function instantiated<T>(
 }
 
 /**
- * Of a kernel that acts at every position alike, G = sum over t of a_t^T e_t, by the cheaper way for
- * `positions` T and a kernel of d x p (mixed ghost clipping, Bu et al. 2022, arXiv:2205.10683).
+ * Computes norms and sums for a d x p kernel shared by T positions, where G = sum over t of a_t^T e_t. Uses
+ * ghost norms or instantiation, whichever is cheaper (mixed ghost clipping, Bu et al. 2022,
+ * arXiv:2205.10683).
  * @param a [rows, positions, d]
  * @param e [rows, positions, p]
- * @param shape of the parameter tensor, d p values
+ * @param shape the parameter tensor's shape, with d x p values
  */
 export function positional<T>(
 	ops: TensorOperations<T>,
