@@ -67,7 +67,7 @@ export function createForecastThread(maximumMemoryMiB: number): ForecastThread {
 
 export class Forecasts implements ForecastService {
 	readonly #parts: ForecastParts;
-	/** By specification, then time. */
+	/** Keyed by specification hash, then by time. */
 	readonly #kept: Collection<z.infer<typeof keptSchema>>;
 
 	constructor(parts: ForecastParts) {

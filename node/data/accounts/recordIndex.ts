@@ -9,7 +9,7 @@ import type { StreamedSet, Surveyed } from "../streaming/streamTasks.ts";
 import type { Match } from "./budgetChoice.ts";
 import { type SketchedRecords, SketchStore } from "./sketchStore.ts";
 
-/** Sketches that are in memory at once. */
+/** The number of sketches held in memory at a time. */
 const BATCH = 32;
 
 export interface RecordIndexOptions {
@@ -195,7 +195,7 @@ function registrationId({ name, addedAt }: RegisteredDataset): string {
 	return `${name}/${addedAt}`;
 }
 
-/** Release 0.1 stored no content, so the time of registration tells its versions apart. */
+/** Release 0.1 stored no content digest, so the registration time distinguishes its versions. */
 function recordsOf(dataset: RegisteredDataset): SketchedRecords {
 	const { name, addedAt, content = addedAt, fingerprint } = dataset;
 	return { dataset: name, account: accountOf(dataset), content, ...(fingerprint && { fingerprint }) };

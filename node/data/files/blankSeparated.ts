@@ -12,7 +12,7 @@ export class BlanksToTabs {
 	#previous: "quote" | "backslash" | undefined;
 	#position: "line-start" | "cell" | "gap" = "line-start";
 
-	/** @param chunk of a text in an encoding that keeps ASCII as it is */
+	/** @param chunk text in an ASCII-compatible encoding */
 	convert(chunk: Uint8Array): Buffer {
 		// A tab or a backslash may be left over from the previous chunk.
 		const out = Buffer.allocUnsafe(chunk.length + 1);

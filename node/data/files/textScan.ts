@@ -116,7 +116,7 @@ export class TextScan {
 		return this.#faults.has("long") || this.#bytes - this.#firstByte > MAX_LINE_BYTES;
 	}
 
-	/** @param chunk of a text in an encoding that keeps ASCII as it is */
+	/** @param chunk text in an ASCII-compatible encoding */
 	add(chunk: Uint8Array): void {
 		const hasMark = this.#bytes === 0 && chunk[0] === 0xef && chunk[1] === 0xbb && chunk[2] === 0xbf;
 		const bytes = hasMark ? chunk.subarray(3) : chunk;

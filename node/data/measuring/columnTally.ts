@@ -36,7 +36,7 @@ type CellKind = "missing" | "number" | "date" | "text";
 
 interface Meaning {
 	readonly kind: CellKind;
-	/** As a category. */
+	/** The cell as a category. */
 	readonly text: string;
 	/** The number, or the day. */
 	readonly value: number;

@@ -16,11 +16,11 @@ import type { MeasuringPlan } from "./measuringPlan.ts";
 
 export interface FileTallies {
 	readonly rows: number;
-	/** Of each column without a declaration. */
+	/** The histogram of each undeclared column. */
 	readonly columns: ReadonlyMap<string, ColumnTally>;
-	/** Of each column with declared bounds or values: the cells that hold such a value. */
+	/** For each column with declared bounds or values, the number of cells that hold such a value. */
 	readonly readable: ReadonlyMap<string, number>;
-	/** What registration must be given to read the cells the same way. */
+	/** The formats that registration needs to read the cells the same way. */
 	readonly formats: DecidedFormats;
 	readonly warnings: readonly string[];
 }

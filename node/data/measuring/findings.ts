@@ -31,7 +31,7 @@ type Release = (histogram: SparseHistogram, selection: Selection) => SparseHisto
 const DAY_MS = 86_400_000;
 /** A numeric label with more selected values than these is a quantity. */
 const MAX_NUMERIC_CLASSES = 20;
-/** So is one whose selected values cover less than this share of its numbers. */
+/** A numeric label is also a quantity if its selected values cover less than this share of its numbers. */
 const MIN_CLASS_COVERAGE = 0.8;
 /** Consecutive pairs per number above which a column holds row numbers: between a fifth and a half. */
 export const ROW_NUMBER_PAIRS = 0.3;

@@ -9,7 +9,7 @@ import { accountedDelta } from "../../../src/privacy/slack.ts";
 import { isCodeName, isIdentifierName } from "../describing/identifiers.ts";
 import { COUNTED_VALUES } from "./frequentValues.ts";
 
-/** What the operator declares as public knowledge about a column. */
+/** The operator's declaration of public knowledge about a column. */
 export type Declaration =
 	| { readonly kind: "number"; readonly bounds: [number, number] }
 	| { readonly kind: "date"; readonly bounds: [string, string] }

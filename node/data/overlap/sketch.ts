@@ -13,7 +13,7 @@ export const DIGEST_RANGE = 2 ** 48;
 const MAX_ROWS = 8192;
 /** 1 MiB of tokens: wide tables have fewer rows in their sample. */
 const MAX_CELLS = 2 ** 18;
-/** Of a wider table, the columns with the smallest keyed hashes of their names are sketched. */
+/** In a wider table, the columns with the smallest keyed name hashes are sketched. */
 const MAX_COLUMNS = 1024;
 const PROFILE_VALUES = 64;
 /** Small enough for the engine to keep as integers in a Map. */

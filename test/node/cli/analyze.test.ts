@@ -61,7 +61,7 @@ describe("althing analyze", () => {
 			small("analyze benchmark --synthetic 0.9 --epsilon 2 --seeds 2 --group ward", ...jobs),
 		);
 		expect(code).toBe(0);
-		expect(stdout).toMatch(/AUC.*group gap.*trees +no privacy.*disagreement.*The records are made up/s);
+		expect(stdout).toMatch(/AUC.*group gap.*trees +no privacy.*disagreement.*The records are synthetic/s);
 		expect(read("benchmark.svg")).not.toContain("NaN");
 	});
 
@@ -112,7 +112,7 @@ describe("althing tune target", () => {
 			small(`tune target ${JOB} --epsilon 2 --records 1000 --batch 250 --seeds 2`),
 		);
 		expect(code).toBe(0);
-		expect(stdout).toContain("there were only 455");
+		expect(stdout).toContain("only 455 were available");
 		expect(parseAnyJob(read("tuned.yaml"), "tuned.yaml")).toMatchObject({
 			training: { rounds: 4, expectedBatch: 250, momentum: 0.9 },
 			privacy: { epsilon: 2, samplingRate: 0.25 },

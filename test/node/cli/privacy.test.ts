@@ -98,7 +98,7 @@ describe("althing privacy audit", () => {
 		expect(code).toBe(exitCodes.failed);
 		expect(stdout).not.toContain("No violation");
 		expect(stderr).toMatch(
-			/error: The training leaks more than it claims: epsilon 1.000 .*\(audit.violation\)\n$/,
+			/error: The training leaks more than it claims: the claim is epsilon 1.000 .*\(audit.violation\)\n$/,
 		);
 		const json = await here(...asked, "--json");
 		expect(json.code).toBe(exitCodes.failed);

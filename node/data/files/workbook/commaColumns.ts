@@ -14,7 +14,7 @@ import type { SheetRow } from "./sheetRows.ts";
 const MAX_TEXT_LENGTH = 256;
 
 export class CommaColumns {
-	/** Of the columns that the schema does not read as numbers: categories and keys keep their spelling. */
+	/** The columns that the schema does not read as numbers. Categories and keys keep their spelling. */
 	readonly #textNames: ReadonlySet<string>;
 	readonly #withTextName = new Set<number>();
 	readonly #withComma = new Set<number>();

@@ -4,7 +4,7 @@ import { type SourceColumns, sourceColumns } from "../../../../src/data/features
 import { caseless } from "../../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 
-/** What pandas and readr call an unnamed first column, and Arrow an unnamed index. */
+/** The names that pandas and readr give an unnamed first column, and Arrow an unnamed index. */
 const NAMES = /^(?:Unnamed: 0(?:\.\d+)?|\.\.\.1|__index_level_\d+__)$/;
 
 /** Marks a column that has such a name. */
