@@ -41,7 +41,10 @@ export const entryQuerySchema = z.strictObject({
 interface Page {
 	/** Oldest first. */
 	readonly entries: Entry[];
-	/** `from` of the next page. Below `size` and `to` there is more to look through, even after an empty page. */
+	/**
+	 * The `from` of the next page. While it is below `size` and `to`, more entries remain, even after an empty
+	 * page.
+	 */
 	readonly next: number;
 	readonly size: number;
 }

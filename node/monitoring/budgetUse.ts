@@ -19,17 +19,17 @@ export interface AccountUse {
 	readonly state: AccountState;
 	readonly epsilonSpent: number;
 	readonly epsilonRemaining: number;
-	/** 0 to 1, of the limit less what is delegated. */
+	/** The fraction used, from 0 to 1, of the limit minus delegated epsilon. */
 	readonly usedRatio: number;
 }
 
 export interface BudgetUse {
 	/** The most used accounts that have not expired. */
 	readonly listed: readonly AccountUse[];
-	/** Of the most used one that found no room in the list; 0 without one. */
+	/** The used ratio of the most used unlisted account, or 0 if there is none. */
 	readonly unlistedRatio: number;
 	readonly counts: Readonly<Record<AccountState, number>>;
-	/** Spent, of every data set. */
+	/** The epsilon spent on each dataset. */
 	readonly epsilonByDataset: Readonly<Record<string, number>>;
 }
 

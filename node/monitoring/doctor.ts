@@ -22,7 +22,7 @@ const GiB = 1024 ** 3;
 /** Of a budget: no job of use fits in less. */
 const SPENT_SHARE = 0.01;
 
-/** A privacy budget, as far as jobs may be refused for it. */
+/** The parts of a privacy budget that can cause jobs to be refused. */
 interface AccountStanding {
 	readonly id: string;
 	readonly frozen?: string | undefined;
@@ -85,7 +85,7 @@ function clock(): Check {
 	};
 }
 
-/** Against the middle of the other members' clocks: one of them may be wrong itself. */
+/** Compares with the median of the other members' clocks, since any one of them may be wrong. */
 async function membersClocks({ chain, network }: Federation): Promise<Check[]> {
 	if (chain === undefined || network === undefined) return [];
 	const ahead = [...(await askTime(network, Date.now)).values()].sort((a, b) => a - b);
@@ -120,7 +120,7 @@ function budgetClock({ wallMs, trustedMs, hasJumped }: BudgetTime): Check[] {
 	];
 }
 
-/** Nothing to say of accounts that can be charged. */
+/** Reports only accounts that are frozen or spent. */
 function budgets(accounts: readonly AccountStanding[]): Check[] {
 	return accounts.flatMap(({ id, frozen, epsilonLimit, epsilonLeft }): Check[] => {
 		const name = `budget ${id}`;
@@ -148,7 +148,7 @@ function budgets(accounts: readonly AccountStanding[]): Check[] {
 	});
 }
 
-/** Jobs that ask for a data set fail without its file. Those behind an address are looked at when they are read. */
+/** Checks that local dataset files are readable. Remote sources are checked when they are read. */
 async function files(
 	datasets: readonly { readonly name: string; readonly path: string }[],
 ): Promise<Check[]> {
@@ -192,7 +192,7 @@ async function backends(config: NodeConfig): Promise<Check[]> {
 	});
 }
 
-/** Nothing to say where all that were met speak this node's version. */
+/** Reports nothing if all known peers use this node's protocol version. */
 function versions({ chain, network }: Federation): Check[] {
 	const organizations = new Map(chain?.head.members.map(({ peer, organization }) => [peer, organization]));
 	const peers = network?.peers() ?? [];

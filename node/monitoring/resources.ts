@@ -10,7 +10,7 @@ import { askTime } from "../federation/memberClocks.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 
 const GiB = 1024 ** 3;
-/** Below the first the node will soon fail, below the second somebody should look. */
+/** Below the first threshold the node will soon fail. Below the second it needs attention. */
 const MIN_DISK_BYTES = 0.5 * GiB;
 const COMFORTABLE_DISK_BYTES = 5 * GiB;
 /** Clocks this far apart still agree on whether a ticket has expired. */
@@ -30,7 +30,7 @@ export interface ResourceParts {
 	};
 }
 
-/** Of the file system that holds a directory. What is reserved for root is not free. */
+/** Returns the size and free space of a directory's file system, excluding space reserved for root. */
 export async function diskOf(directory: string): Promise<NodeResources["disk"]> {
 	const { bavail, blocks, bsize } = await statfs(directory);
 	const freeBytes = bavail * bsize;
@@ -65,7 +65,7 @@ export class Resources {
 	#clock(members: NodeResources["clock"]["members"]): NodeResources["clock"] {
 		const { wallMs, hasJumped } = this.#parts.budgets.time;
 		const sorted = members.map(({ aheadMs }) => -aheadMs).sort((a, b) => a - b);
-		// Of two in the middle the nearer one: a single member with a wrong clock raises no alarm here.
+		// Of two middle values, use the one nearer zero, so that one member's wrong clock raises no alarm.
 		const middle = sorted.slice((sorted.length - 1) >> 1, (sorted.length >> 1) + 1);
 		const [aheadMs] = middle.sort((a, b) => Math.abs(a) - Math.abs(b));
 		const state = hasJumped || Math.abs(aheadMs ?? 0) >= CLOCK_DRIFT_MS ? "warning" : "ok";

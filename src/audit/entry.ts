@@ -26,7 +26,7 @@ const subjectSchema = z.object({
 });
 
 const stampSchema = z.object({
-	/** Place in the log and in its tree, from 0. */
+	/** The zero-based position in the log and its tree. */
 	index: z.int().min(0),
 	/** By the node's wall clock, which may be set back: `index` alone gives the order. */
 	time: z.iso.datetime(),
@@ -34,7 +34,7 @@ const stampSchema = z.object({
 	salt: z.base64url().max(64),
 });
 
-/** What all entries have, whatever their type. */
+/** The fields common to entries of all types. */
 export const anyEntrySchema = z.object({
 	index: stampSchema.shape.index,
 	time: stampSchema.shape.time,

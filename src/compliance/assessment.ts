@@ -55,7 +55,7 @@ export interface CheckResult {
 	readonly outcome: "passed" | "failed" | "no_evidence";
 	/** What was found, in a sentence. May hold names that users chose. */
 	readonly finding: string;
-	/** The entries it rests on, ascending and few: of very many, ranges that contain them. */
+	/** The supporting entries, as a few ascending ranges. If there are many, the ranges also contain others. */
 	readonly entries: readonly EntryRange[];
 }
 
@@ -96,7 +96,7 @@ export interface ControlResult {
 	readonly state: ControlState;
 	readonly checks: readonly CheckResult[];
 	readonly attestations: readonly AttestationResult[];
-	/** Why it is not applicable, by whose word. */
+	/** Who declared the control not applicable, and why. */
 	readonly exclusion?:
 		| { readonly entry: number; readonly by: string; readonly at: string; readonly reason: string }
 		| undefined;
@@ -126,7 +126,10 @@ export interface OrganizationProfile {
 
 export interface Assessment {
 	readonly scope: Scope;
-	/** By when expiry and age are judged: the period's end, or the log's if that is earlier. Null of an empty log. */
+	/**
+	 * The time at which expiry and age are evaluated: the end of the period or of the log, whichever is
+	 * earlier. Null for an empty log.
+	 */
 	readonly asOf: string | null;
 	/** Entries read, from index 0. */
 	readonly logSize: number;

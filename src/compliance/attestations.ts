@@ -24,7 +24,7 @@ export function attestationNamed(id: string): Attestation {
 }
 
 /**
- * The facts of a new attestation, which lasts as long as its catalog allows unless it says less.
+ * Builds the facts of a new attestation. By default it lasts as long as its catalog allows.
  * @throws AlthingError `compliance.attestation_not_found`, `compliance.wrong_role`, `compliance.bad_expiry`
  */
 export function prepareAttestation(

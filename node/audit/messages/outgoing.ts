@@ -78,7 +78,7 @@ export class Outgoing {
 		}
 	}
 
-	/** Resolves when all that was handed to the network so far is in the log. */
+	/** Resolves when all messages passed to the network so far are in the log. */
 	enter(): Promise<void> {
 		for (const message of this.#underWay) this.#count(message, "uncertain");
 		const writes = this.#sender.close().map(async (batch) => {

@@ -25,7 +25,7 @@ interface ReconciliationOptions {
 	readonly audit: AuditLog;
 	/** The last head of a member's log that this node has witnessed. */
 	readonly cosigned: (peer: PeerId) => TreeHead | undefined;
-	/** Messages of jobs that a member makes up get no entries. */
+	/** Whether the job exists. Messages of jobs that a member invents are not logged. */
 	readonly isJob: (jobId: string) => boolean;
 	readonly log: Pick<Logger, "debug" | "error">;
 	readonly publish: (event: { type: string; data: JsonObject }) => void;
@@ -42,9 +42,9 @@ interface Member {
 
 const METHOD = "audit/messages";
 const INTERVAL_MS = 15_000;
-/** An answer costs entries and proofs. */
+/** A rate limit, because each answer costs log entries and proofs. */
 const QUESTIONS_PER_INTERVAL = 4;
-/** How long a node that stops waits for the last answers. */
+/** How long a stopping node waits for the last answers. */
 const LAST_ANSWERS_MS = 500;
 
 export class Reconciliation {

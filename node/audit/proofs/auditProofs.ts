@@ -127,7 +127,10 @@ export class AuditProofs implements AuditProofService {
 		];
 	}
 
-	/** The header of a bundle, which {@link leaves} follow. Throws `audit.not_found`, `audit.unsigned`. */
+	/**
+	 * Logs an export and returns the bundle's header. The entries follow from {@link leaves}.
+	 * @throws AlthingError `audit.not_found`, `audit.unsigned`
+	 */
 	async export(
 		asked: { from: number; to?: number | undefined; knownSizes: readonly number[] },
 		{ caller }: Pick<CallContext, "caller">,
@@ -141,7 +144,10 @@ export class AuditProofs implements AuditProofService {
 		return { header, to, checkpoint };
 	}
 
-	/** The first few MiB of these leaves, one on each line. Throws `audit.not_found`. */
+	/**
+	 * Returns the first few MiB of this range of leaves, one per line.
+	 * @throws AlthingError `audit.not_found`
+	 */
 	async leaves({ from, to }: { from: number; to: number }): Promise<{ lines: string; next: number }> {
 		if (to > this.#log.size) throw noSuchEntry(to - 1, this.#log.size);
 		const utf8 = new TextDecoder();

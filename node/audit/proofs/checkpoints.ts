@@ -35,7 +35,7 @@ const storedRecord = z.custom<Uint8Array>((value) => value instanceof Uint8Array
 const MIN_INTERVAL_MS = 10_000;
 /** However large the federation, a witness writes about one head a second. */
 const INTERVAL_PER_MEMBER_MS = 1000;
-/** How long a caller waits for witnesses that are connected and silent. */
+/** How long a caller waits for connected witnesses that do not answer. */
 const PATIENCE_MS = 5000;
 
 export interface CheckpointsOptions {
@@ -74,7 +74,7 @@ export class Checkpoints {
 	 * forever.
 	 */
 	#aboutCheckpoints: number[] = [];
-	/** What was signed a whole interval ago. */
+	/** The size that was signed one full interval ago. */
 	#overdueSize = 0;
 	#timer: NodeJS.Timeout | undefined;
 
@@ -118,7 +118,7 @@ export class Checkpoints {
 		return requiredCosignatures(this.electorate);
 	}
 
-	/** A checkpoint has had time to gather a quorum, and has none. */
+	/** Whether a checkpoint is overdue for a quorum of cosignatures. */
 	get lacksWitnesses(): boolean {
 		return this.#overdueSize > (this.state.witnessed?.head.size ?? 0);
 	}

@@ -54,7 +54,10 @@ export class ControlOffice implements ControlService {
 		return standingOf(this.monitor.evidence, attestationNamed(given.attestation));
 	}
 
-	/** @throws AlthingError `compliance.attestation_not_found` */
+	/**
+	 * Withdraws a valid attestation.
+	 * @throws AlthingError `compliance.attestation_not_found`
+	 */
 	async withdraw({ attestation }: { attestation: string }, call: Call): Promise<AttestationResult> {
 		const asked = attestationNamed(attestation);
 		await this.monitor.refresh(false);

@@ -40,7 +40,7 @@ export class Registers implements RegisterService {
 		return latest?.facts ?? {};
 	}
 
-	/** Keys that are not given stay as they were. */
+	/** Updates a dataset's statement. Omitted keys keep their values. */
 	state(dataset: string, changes: Statement, actor: string): Promise<Statement> {
 		return this.#inTurn(async () => {
 			const facts = { ...(await this.statement(dataset)), ...changes };

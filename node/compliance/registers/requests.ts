@@ -45,7 +45,10 @@ export class Requests {
 		return requestRecord({ received }, now());
 	}
 
-	/** As far as the law allows. @throws AlthingError `compliance.not_extendable`, and as {@link requireOpen} */
+	/**
+	 * Extends a request's deadline as far as the law allows.
+	 * @throws AlthingError `compliance.not_extendable`, and as {@link requireOpen}
+	 */
 	async extend(reference: string, actor: string): Promise<RequestRecord> {
 		const request = await this.requireOpen(reference);
 		const { law, right, receivedOn, dueOn } = request.received.facts;

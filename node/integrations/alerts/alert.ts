@@ -18,17 +18,17 @@ const causeSchema = z.object({
 
 const deliverySchema = z.object({
 	route: z.string(),
-	/** Notifications yet to be sent, in order. */
+	/** The pending notifications, in order. */
 	owed: z.array(z.enum(["firing", "resolved"])),
 	since: time,
-	/** Why they are not tried any more. */
+	/** Why delivery is no longer attempted. */
 	undeliverable: z.string().optional(),
 	deliveredAt: time.optional(),
 });
 
 export const alertSchema = causeSchema.extend({
 	id: z.string(),
-	/** What found its cause. */
+	/** The source that detected the cause. */
 	source: z.string(),
 	firedAt: time,
 	resolvedAt: time.optional(),

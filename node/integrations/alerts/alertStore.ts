@@ -48,7 +48,7 @@ export class AlertStore {
 		return this.all().filter(({ resolvedAt }) => resolvedAt === undefined);
 	}
 
-	/** Made or not, the oldest alert's first. */
+	/** Returns a route's deliveries, pending or complete, oldest alert first. */
 	deliveriesTo(route: string): (Delivery & { alert: Alert })[] {
 		return this.all().flatMap((alert) =>
 			alert.deliveries.filter((one) => one.route === route).map((one) => ({ ...one, alert })),
@@ -117,7 +117,7 @@ export class AlertStore {
 		this.#alerts.set(alert.id, alert);
 	}
 
-	/** Routes change the same alert side by side. */
+	/** Serializes changes, because several routes update the same alert concurrently. */
 	#inTurn(id: string, change: (alert: Alert) => Promise<void>): Promise<void> {
 		const turn = this.#last.then(() => {
 			const alert = this.#alerts.get(id);

@@ -64,7 +64,7 @@ export class Alerts implements AlertService {
 		}
 	}
 
-	/** Begins what is due. */
+	/** Starts the reads and deliveries that are due. */
 	tick(): void {
 		for (const poll of this.#polls) void poll.run(false);
 		for (const outbox of this.#outboxes) void outbox.flush();

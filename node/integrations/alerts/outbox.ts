@@ -92,7 +92,10 @@ export class Outbox {
 		return this.view().waiting;
 	}
 
-	/** One attempt, past the route's filter and whatever waits. Its outcome is evidence for the compliance checks. */
+	/**
+	 * Sends one test notification, bypassing the route's filter and queue. The outcome is logged as compliance
+	 * evidence.
+	 */
 	async test(actor: string): Promise<{ name: string; delivered: boolean; error?: string }> {
 		const { route, transport, sender, store, signal } = this.#parts;
 		const { name } = this;

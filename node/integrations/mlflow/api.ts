@@ -166,7 +166,8 @@ export class MlflowApi {
 }
 
 /**
- * Where the tracking server takes a run's files. They never go to a host that an answer names.
+ * Returns the tracking server's path for a run's artifacts. Files are never sent to a host named in a
+ * response.
  * @throws AlthingError `mlflow.no_artifact_proxy`
  */
 export function artifactFolder({ artifactUri }: Pick<Run, "artifactUri">): string {

@@ -19,7 +19,10 @@ export class Backlog {
 		return this.#waiting.has(job);
 	}
 
-	/** Takes out the first job that is due, or tells how long it is until one is: Infinity if none waits. */
+	/**
+	 * Removes and returns the first job that is due. Otherwise returns the time until one is, or Infinity if
+	 * none is waiting.
+	 */
 	take(nowMs: number): { job: string } | { waitMs: number } {
 		let waitMs = Number.POSITIVE_INFINITY;
 		for (const job of this.#waiting) {

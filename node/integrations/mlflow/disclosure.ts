@@ -33,7 +33,10 @@ const SECTIONS = [
 ];
 /** Divided by the sampling rate, it is about the number of records. */
 const EXPECTED_BATCH = "training.expectedBatch";
-/** Their keys are people's words, such as columns, which MLflow may refuse in a name. */
+/**
+ * The keys of these mappings are user-chosen, such as column names, and MLflow may reject them in a parameter
+ * name.
+ */
 const MAPPINGS = ["model.bins.edges", "selection.weights", "selection.strata"];
 /** MLflow's limit. */
 const LONGEST_PARAMETER = 6000;
@@ -43,7 +46,7 @@ const trainingSpec = z.object({
 	model: z.object({ start: z.string().optional() }),
 });
 
-/** Whether it trains a model, and has begun with this organization. */
+/** Whether the job trains a model and has started with this organization participating. */
 export function isTraining({ tracked, decision, state }: JobSummary): boolean {
 	return tracked === true && decision === "accepted" && state !== "proposed" && state !== "rejected";
 }
@@ -99,7 +102,7 @@ function flattened(key: string, value: unknown): [string, string][] {
 	];
 }
 
-/** Of the held-out metrics, those that are there; the ends of an interval are metrics of their own. */
+/** Returns the test set metrics that are present. Interval bounds become separate metrics. */
 function heldOutValues(view: RoundView): Record<string, number | undefined> {
 	const ends = (name: string, interval: readonly number[] | undefined) => ({
 		[`${name}_low`]: interval?.[0],

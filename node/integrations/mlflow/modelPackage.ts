@@ -74,7 +74,7 @@ function signatureOf({ features, label }: DatasetSchema): { inputs: string | nul
 	};
 }
 
-/** The card; of a long one the sections that fit, the shortest first, since those about privacy are short. */
+/** Returns the model card, dropping its longest sections until it fits. The privacy sections are short. */
 export function versionDescription(card: string): string {
 	if (card.length <= LONGEST_DESCRIPTION) return card;
 	const sections = card.split(/^(?=## )/m);

@@ -25,7 +25,7 @@ import { isTraining, whyWithheld } from "./disclosure.ts";
 import { RUN_STATUS, updateRun } from "./jobRun.ts";
 import { Transport } from "./transport.ts";
 
-/** What MLflow has confirmed. It only saves requests: without it, MLflow is asked again. */
+/** The state that MLflow has confirmed. It is only a cache: without it, MLflow is queried again. */
 const sentSchema = trackedJob
 	.pick({ rounds: true, run: true, model: true, reason: true })
 	.extend({ status: z.string(), isSigned: z.boolean() });

@@ -22,7 +22,7 @@ import { Tally } from "./tally.ts";
 
 export type Finding = NewEntry<"messages.received" | "messages.unconfirmed" | "messages.disputed">;
 
-/** Questions after which an answer, or the proof of an entry that was shown, is no longer waited for. */
+/** The number of requests after which the receiver stops waiting for an answer or an inclusion proof. */
 export const PATIENCE_QUESTIONS = 20;
 const MAX_REMEMBERED = 2 * MAX_HASHES;
 
@@ -50,7 +50,7 @@ export class Receiver {
 		this.#peer = peer;
 	}
 
-	/** Whether nothing is to be asked. */
+	/** Whether there is nothing to ask the sender. */
 	get isSettled(): boolean {
 		return this.#cursor !== undefined && this.#arrived.length === 0 && this.#claims.size === 0;
 	}
@@ -98,7 +98,7 @@ export class Receiver {
 		return [...this.giveUp(), ...this.#unconfirmed(this.#claims.expire(this.#questions))];
 	}
 
-	/** Begins anew, and says how many messages were never compared. */
+	/** Resets the state, and reports the messages that were never compared. */
 	giveUp(): Finding[] {
 		const messages = this.#forgotten + this.#arrived.filter((hash) => !this.#expected.take(hash)).length;
 		this.#arrived = [];
@@ -142,7 +142,10 @@ export class Receiver {
 		return { counterparts, missing, unclaimed };
 	}
 
-	/** Undefined unless its entry says that these very messages went to this node: then it states nothing. */
+	/**
+	 * Returns the statement's entry if it records exactly these messages to this node. Otherwise the statement
+	 * is ignored.
+	 */
 	#entryOf(statement: Statement): Entry<"messages.sent"> | undefined {
 		try {
 			const entry = decodeEntry(statement.leaf);

@@ -62,7 +62,7 @@ export class Sender {
 			hashes -= messagesIn(this.#kept.shift() as Statement);
 	}
 
-	/** The receiver has all statements before this cursor. */
+	/** Discards the statements before this cursor, which the receiver has acknowledged. */
 	acknowledged(cursor: Cursor | undefined): void {
 		if (cursor?.session !== this.#session) return;
 		this.#kept = this.#kept.slice(Math.max(0, cursor.next - (this.#next - this.#kept.length)));

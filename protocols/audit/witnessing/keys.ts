@@ -79,7 +79,7 @@ export function witnessKeyOf({ member, witness }: MemberKeys): VerifierKey {
 	return verifierKey("witness", `althing/witness/${member}`, publicKeyOf(witness));
 }
 
-/** What the log signs and its witnesses cosign. */
+/** Returns the checkpoint text that the log signs and its witnesses cosign. */
 export function textOf({ keys, size, root }: Omit<SignedHead, "signature">): string {
 	return formatCheckpoint({ origin: originOf(keys.member), size, root });
 }

@@ -75,7 +75,7 @@ export function decodeWitnessRecord(encoded: Uint8Array): WitnessRecord {
 	return decodeMessageOf("witnessing", record, encoded, MAX_RECORD_BYTES);
 }
 
-/** Of records with the same name, a restart needs the last alone. */
+/** Returns a record's storage key. A restart needs only the last record with each key. */
 export function recordName(record: WitnessRecord): string {
 	if (record.kind === "cosigned") return `cosigned/${record.head.keys.member}`;
 	if (record.kind === "keys") return `keys/${record.keys.member}`;

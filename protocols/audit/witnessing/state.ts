@@ -33,7 +33,7 @@ export type Step = EffectCollector<WitnessMessage, ProofTask, WitnessOutput, Uin
 
 export interface WitnessingOptions {
 	readonly keys: AuditKeys;
-	/** What earlier lives persisted. */
+	/** The records persisted by earlier runs. */
 	readonly records: readonly Uint8Array[];
 	/** The wall clock, for cosignatures and alarms. */
 	readonly unixMs: () => number;
@@ -46,7 +46,7 @@ export class WitnessingState {
 	witnessed: CosignedHead | undefined;
 	readonly cosigned = new Map<PeerId, SignedHead>();
 	readonly keys = new Map<PeerId, MemberKeys>();
-	/** The first for each log, this node's own included. Nothing lifts one. */
+	/** The first alarm for each log, including this node's own. Alarms are never cleared. */
 	readonly alarms = new Map<PeerId, Alarm>();
 
 	constructor({ keys, records, unixMs }: WitnessingOptions) {
@@ -78,7 +78,7 @@ export class WitnessingState {
 		return true;
 	}
 
-	/** A log has shown a head that does not follow from one that it signed too. */
+	/** Raises an alarm: a log has presented a head that is inconsistent with another head that it signed. */
 	raise(step: Step, known: SignedHead, shown: SignedHead): void {
 		if (this.alarms.has(known.keys.member)) return;
 		const isSplit = known.size === shown.size || !areSameKeys(known.keys, shown.keys);

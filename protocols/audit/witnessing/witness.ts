@@ -13,7 +13,9 @@ const WRITE_BURST = 60;
 
 export class Witness {
 	readonly #state: WitnessingState;
-	/** By log and by who relayed them: heads that the log has yet to account for. Nobody can push out another's. */
+	/**
+	 * Relayed heads that await a consistency proof, by log and relaying member. No member can evict another's.
+	 */
 	readonly #relayed = new Map<PeerId, Map<PeerId, SignedHead>>();
 	readonly #writesPaidUntilMs = new Map<PeerId, number>();
 
@@ -36,7 +38,7 @@ export class Witness {
 		const known = this.#known(log);
 		let isAccountedFor = true;
 		for (const earlier of known.filter((one) => !isSameHead(one, head))) {
-			// Only an answer about this very size is held against the log: a message that was late has none.
+			// Only a proof for exactly this size can count against the log. A delayed message has none.
 			const proof = proofs.find(({ from }) => from === earlier.size);
 			if (proof === undefined) isAccountedFor = false;
 			else if (!verifyConsistency(earlier, head, proof.hashes)) this.#state.raise(step, earlier, head);
@@ -46,7 +48,7 @@ export class Witness {
 			this.#cosign(step, head, nowMs);
 	}
 
-	/** Another witness has seen this head. Unless it is one seen here, its log must show that both are of one tree. */
+	/** Handles a head that another witness relayed. If it is new, the log must prove that it is consistent. */
 	relayed(step: Step, from: PeerId, head: SignedHead): void {
 		const log = head.keys.member;
 		const known = this.#known(log);
@@ -61,7 +63,7 @@ export class Witness {
 		step.send(log, { kind: "challenge", heads: this.#known(log) });
 	}
 
-	/** What other witnesses should hear of a log. */
+	/** Returns the heads of a log to relay to other witnesses. */
 	seen(log: PeerId): SignedHead[] {
 		const alarm = this.#state.alarms.get(log);
 		const head = this.#state.cosigned.get(log);
@@ -74,7 +76,7 @@ export class Witness {
 		return [...this.seen(log), ...(relayed?.values() ?? [])];
 	}
 
-	/** Some heads contradict each other whatever the log may say. */
+	/** Raises an alarm for heads that conflict outright, which no proof could reconcile. */
 	#compare(step: Step, head: SignedHead): void {
 		for (const known of this.#known(head.keys.member)) {
 			const isOtherRoot = known.size === head.size && !equalBytes(known.root, head.root);

@@ -23,7 +23,7 @@ export interface OpenedCheckpoint extends Checkpoint {
 }
 
 /**
- * Verifies each signature by a key of the policy, and passes over the others. The quorum is not looked at.
+ * Verifies the signatures made with the policy's keys and ignores the others. Does not check the quorum.
  * @throws AlthingError `audit.malformed`, `audit.bad_signature`, `audit.unknown_log`
  */
 export function openCheckpoint(

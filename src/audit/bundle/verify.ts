@@ -142,7 +142,7 @@ class BundleCheck {
 	}
 }
 
-/** Reports cite entries by the index that they state, which the tree alone does not tie to their place. */
+/** Reports cite entries by their stated index, which the tree alone does not bind to their position. */
 function requireIndex(leaf: Buffer, index: number): void {
 	const start = `{"index":${index},`;
 	if (leaf.toString("latin1", 0, start.length) !== start)

@@ -2,7 +2,10 @@
 import { z } from "zod";
 import { count, label } from "./facts.ts";
 
-/** Calls that the entry stands for: repeated reads and refusals are counted, not written one by one. */
+/**
+ * The number of calls that the entry covers. Repeated reads and refusals are counted, not logged
+ * individually.
+ */
 const calls = count;
 /** Id of the dashboard session that called, if one did. */
 const session = label.optional();

@@ -12,7 +12,7 @@ export const budgetEntries = {
 			attempt: count,
 			partition: partitionSchema,
 			mechanism: label,
-			/** What an accountant needs to count it again. */
+			/** The event from which an accountant can recompute the privacy loss. */
 			event: privacyEventSchema,
 			extraDelta: z.number(),
 			dealing: label.optional(),

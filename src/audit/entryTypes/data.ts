@@ -6,7 +6,7 @@ import { count, label } from "./facts.ts";
 const recordsAtMost = count;
 /** Names of the described columns, which alone are used. */
 const columns = z.array(label);
-/** Described by their place alone, or too many to name. */
+/** The number of further columns, which are positional or too numerous to name. */
 const furtherColumns = count.optional();
 
 export const dataEntries = {

@@ -42,7 +42,7 @@ export const federationEntries = {
 		.object({
 			peer: label,
 			code: label,
-			/** Others could check it: the member signed what it is blamed for. */
+			/** Whether others can verify the fault, because the member signed the offending message. */
 			proven: z.boolean(),
 			/** Repeated faults are counted, not written one by one. */
 			faults: count,

@@ -69,9 +69,9 @@ export const jobEntries = {
 			/** Whether this one is among them. */
 			contributed: z.boolean(),
 			mechanism: label,
-			/** That paid for it here. */
+			/** The charges that paid for the release on this node. */
 			chargeIds: z.array(label),
-			/** By its job so far; absent without differential privacy. */
+			/** The job's epsilon so far. Absent without differential privacy. */
 			epsilonSpent: z.number().optional(),
 		})
 		.describe("The result of a round, query or tuning run was released."),

@@ -22,9 +22,9 @@ export const messageEntries = {
 	"messages.disputed": z
 		.object({
 			peer: label,
-			/** Received here, and in no entry of the sender. */
+			/** Messages that this node received and the sender did not log. */
 			omitted: count,
-			/** Delivered, says the sender, and never received here. */
+			/** Messages that the sender claims to have delivered and this node never received. */
 			invented: count,
 		})
 		.describe("An alarm: a member's log disagrees with what this node received."),

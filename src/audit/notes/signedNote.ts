@@ -65,7 +65,10 @@ export function formatNote({ text, signatures }: Note): string {
 	return `${text}\n${lines.join("")}`;
 }
 
-/** Takes a note apart and verifies nothing. @throws AlthingError `audit.malformed` */
+/**
+ * Parses a note without verifying it.
+ * @throws AlthingError `audit.malformed`
+ */
 export function parseNote(note: string): Note {
 	const end = note.lastIndexOf("\n\n");
 	if (end < 0 || !note.endsWith("\n") || /[^\n -\uffff]/.test(note))
@@ -85,7 +88,10 @@ function parseSignatureLine(line: string): NoteSignature {
 	return { name, id: toHex(bytes.subarray(0, KEY_ID_BYTES)), signature: bytes.subarray(KEY_ID_BYTES) };
 }
 
-/** A witness's word that at this time it had seen no larger tree of the log, and none that contradicts this one. */
+/**
+ * Cosigns a checkpoint. The witness asserts that at this time it had seen no larger or conflicting tree of
+ * the log.
+ */
 export function cosign(key: SigningKey, text: string, unixSeconds: number): Uint8Array {
 	const timestamp = Buffer.alloc(TIMESTAMP_BYTES);
 	timestamp.writeBigUInt64BE(BigInt(unixSeconds));

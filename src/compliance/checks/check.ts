@@ -40,7 +40,7 @@ export interface Case {
 	readonly cited: readonly Citation[];
 }
 
-/** What is wrong; false where nothing is. */
+/** A description of the problem, or false if there is none. */
 export type Problem = string | false;
 
 export function judged(subject: string, problem: Problem, ...cited: Citation[]): Case {
@@ -53,7 +53,7 @@ export function unknown(subject: string, why: string, ...cited: Citation[]): Cas
 	return { outcome: "no_evidence", text: `${subject}: ${why}`, cited };
 }
 
-/** The problem that there are these. */
+/** Returns a problem that lists the items found, or false if there are none. */
 export function anyOf(what: string, found: readonly string[]): Problem {
 	return found.length > 0 && `${what} ${firstFew(found, ", ")}`;
 }

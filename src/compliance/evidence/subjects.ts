@@ -7,9 +7,12 @@ import type { Activity } from "./activity.ts";
 import type { Evidence } from "./evidence.ts";
 
 export interface Subjects {
-	/** That worked on records in the period. */
+	/** The activities that used records in the period. */
 	readonly activities: readonly Activity[];
-	/** That these used; unless a job or a federation is asked for, also those that were only held. */
+	/**
+	 * The datasets that they used. Unless the scope is a job or federation, also those that were only
+	 * registered.
+	 */
 	readonly datasets: readonly string[];
 	/** Whether something that names this job and data set is in scope. */
 	includes(job: string | undefined, dataset: string | undefined): boolean;

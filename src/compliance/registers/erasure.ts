@@ -38,8 +38,9 @@ export interface ErasureRecord {
 }
 
 /**
- * In the order in which they became known. The same records under another name count as the data set.
- * @param beforeIndex only records that were read before this entry count; models pass them on at any time
+ * Returns the affected jobs in the order in which they became known. The same records under another name
+ * count as the same dataset.
+ * @param beforeIndex only reads before this entry count; inheritance through models counts at any time
  */
 export function affectedJobs(history: History, dataset: string, beforeIndex = Infinity): AffectedJob[] {
 	const jobs = [...history.jobs.values()];

@@ -13,7 +13,7 @@ export interface DatasetHistory {
 	readonly statements: Entry<"processing.stated">[];
 }
 
-/** Of a job, or of a question or tuning of this organization alone. */
+/** The history of a job, or of a local query or tuning run. */
 export interface JobHistory {
 	readonly id: string;
 	dataset?: string | undefined;
@@ -241,14 +241,14 @@ export async function historyOf(
 	return history;
 }
 
-/** Those that are there. */
+/** Returns the index ranges of the entries that are defined. */
 export function cited(entries: readonly (Entry | undefined)[]): EntryRange[] {
 	return joined(
 		entries.flatMap((entry) => (entry === undefined ? [] : [[entry.index, entry.index] as const])),
 	);
 }
 
-/** Ascending, and as one where they touch. */
+/** Sorts ranges and merges those that touch. */
 export function joined(ranges: readonly EntryRange[]): EntryRange[] {
 	const result: [number, number][] = [];
 	for (const [first, last] of ranges.toSorted(([a], [b]) => a - b)) {

@@ -24,10 +24,10 @@ export interface ProcessingRecord {
 	readonly stated: { readonly by: string | null; readonly at: string } | null;
 	/** Other purposes, under which jobs of this record ran. */
 	readonly earlierPurposes: readonly string[];
-	/** What the laws in question want stated, and is not. */
+	/** The fields that the selected laws require and that are not stated. */
 	readonly gaps: readonly (keyof Statement)[];
 	readonly isPastRetention: boolean;
-	/** That read it, and those of them that did before any purpose was stated. */
+	/** The number of jobs that read the dataset, and the number that did so before a purpose was stated. */
 	readonly jobs: number;
 	readonly jobsWithoutPurpose: number;
 	readonly recipients: readonly string[];

@@ -65,7 +65,7 @@ export function minuteText(time: string): string {
 	return `${time.slice(0, 16).replace("T", " ")} UTC`;
 }
 
-/** How a job came by the records, for people. */
+/** Describes how a job came to depend on the records. */
 export function descentText({ how, through }: Pick<AffectedJob, "how" | "through">): string {
 	const start = through === null ? [] : [`started from the model of ${through.slice(0, 12)}`];
 	if (how === "unknown_start") return `not ruled out: ${start[0] ?? "started from a model made elsewhere"}`;

@@ -37,7 +37,10 @@ const recipeSchema = z.strictObject({
 export type Recipe = z.infer<typeof recipeSchema>;
 
 const PREFIX = "urn:althing:report:1:";
-/** Of any recipe, and of no organization's name: in a table, that may come first and begin like an identifier. */
+/**
+ * Every recipe is at least this long, and no organization name is. In a table, a name may come first and
+ * resemble an identifier.
+ */
 const MIN_CHARACTERS = 160;
 
 /** With keys and laws in one order, however they were given. */

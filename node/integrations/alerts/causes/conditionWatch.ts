@@ -3,14 +3,14 @@ import { type Cause, fingerprintOf } from "../alert.ts";
 import type { AlertStore } from "../alertStore.ts";
 
 export interface Condition extends Cause {
-	/** How long it has to hold before it fires; counted anew after a restart. */
+	/** How long the condition must hold before it fires. A restart resets the timer. */
 	readonly forMs?: number;
 }
 
 export class ConditionWatch {
 	readonly #source: string;
 	readonly #alerts: AlertStore;
-	/** When each condition fires that does not yet, by the monotonic clock. */
+	/** When each pending condition will fire, on the monotonic clock. */
 	#pending = new Map<string, number>();
 	/** Ids of alerts from before the start whose condition has not been seen since. */
 	readonly #unconfirmed: Set<string>;

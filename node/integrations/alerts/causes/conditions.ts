@@ -123,7 +123,7 @@ async function compliance(rpc: Rpc, firing: readonly Cause[]): Promise<Condition
 	if (!integrity.verified) return [...firing, failed("safeguard.failed", "log.verified")];
 	const controls = laws.flatMap((law) => law.controls).filter(({ state }) => state !== "not_applicable");
 	const found: Condition[] = [];
-	// What has a rule of its own matters whichever laws apply.
+	// A check with its own rule triggers an alert regardless of which laws apply.
 	for (const { state, checks } of laws.flatMap((law) => law.controls))
 		for (const { id } of checks.filter(({ outcome }) => outcome === "failed")) {
 			const rule = RULES_OF_CHECKS[id as CheckId] ?? (state !== "not_applicable" && "check.failed");
@@ -150,14 +150,14 @@ async function deadlines(rpc: Rpc): Promise<Condition[]> {
 
 interface Source {
 	read(rpc: Rpc, firing: readonly Cause[]): Promise<Condition[]>;
-	/** Least time between two readings while something happens in the node. */
+	/** The minimum time between reads while the node is active. */
 	readonly busyMs: number;
-	/** Time between two readings when nothing does. */
+	/** The time between reads while the node is idle. */
 	readonly idleMs: number;
 	readonly warmUpMs?: number;
 }
 
-/** After a start, jobs are judged again and members have to be reached first. */
+/** After a start, the node must first re-evaluate jobs and reconnect to members. */
 const warmUpMs = 2 * MINUTE_MS;
 
 export const SOURCES: Readonly<Record<string, Source>> = {
@@ -171,7 +171,7 @@ export const SOURCES: Readonly<Record<string, Source>> = {
 	deadlines: { read: deadlines, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },
 };
 
-/** Of the job or the member that a cause is about, where it is still known. */
+/** Returns the name of the job or member that a cause refers to, if it is still known. */
 export async function nameOf(rpc: Rpc, { labels = {} }: Cause): Promise<string | undefined> {
 	const { job, peer } = labels;
 	const unknown = () => undefined;

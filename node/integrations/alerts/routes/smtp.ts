@@ -74,7 +74,7 @@ async function submit(route: RouteOf<"smtp">, raw: string, outbound: Outbound): 
 		);
 }
 
-/** Without the server's words, which name mailboxes. */
+/** Converts an SMTP error, omitting the server's message because it names mailboxes. */
 function explain(error: Error & { code?: string; responseCode?: number }): never {
 	const { code, responseCode, message } = error;
 	if (code === "ETLS" || (code === "ESOCKET" && /certificate/i.test(message)))

@@ -6,13 +6,13 @@ import type { Notification } from "../notification.ts";
 /** A message is built before it is sent, so that its hash can be logged first. */
 export interface Message {
 	readonly body: string;
-	/** Throws `egress.rejected` where another attempt would fare no better, else another `egress.*`. */
+	/** Throws `egress.rejected` if a retry cannot succeed, and another `egress.*` error otherwise. */
 	send(outbound: Outbound): Promise<void>;
 }
 
 export interface Transport {
 	message(notification: Notification): Message | Promise<Message>;
-	/** For a receiver that forgets what it is not told again. */
+	/** Builds a reminder, for receivers that expire alerts unless they are resent. */
 	reminder?(firing: readonly Notification[]): Message;
 }
 

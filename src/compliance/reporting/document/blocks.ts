@@ -91,7 +91,7 @@ export function toneOf(text: Text): Tone | undefined {
 	return typeof text === "string" ? undefined : text.tone;
 }
 
-/** All that a chart shows, for who cannot see it. */
+/** Returns a chart's full content as alternative text for screen readers. */
 export function alternativeText({ title, bars }: BarChart): string {
 	return `${title}. ${bars.map(({ label, text }) => `${label}: ${text}`).join("; ")}.`;
 }

@@ -157,7 +157,7 @@ describe("mail", () => {
 		["with an unknown certificate", {}, { certificateAuthority: undefined }],
 	])("and password stay here, for a server %s", async (_, options, changes) => {
 		const { route, mails, logins } = await mailReceiver(options);
-		expect(await tested({ ...route, ...changes })).toMatch(/No TLS|answered 500/);
+		expect(await tested({ ...route, ...changes })).toMatch(/Could not establish TLS|answered 500/);
 		expect([...logins, ...mails]).toEqual([]);
 	});
 
