@@ -11,7 +11,7 @@ import { AlthingError } from "../crypto/error.ts";
 import { addDataset } from "../node/cli/data/addDataset.ts";
 import { resolveSpecification } from "../src/catalog/specification.ts";
 import { FeatureEncoder } from "../src/data/features/featureEncoder.ts";
-import { isTreeJob } from "../src/techniques/trees/job/treeJob.ts";
+import { isTreeJob } from "../src/techniques/trees/job/treeKinds.ts";
 import { answered } from "./answers.ts";
 import { attackingModule, attackOf } from "./attacks/nodeAttacks.ts";
 import { Daemon } from "./daemon.ts";

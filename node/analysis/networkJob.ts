@@ -2,7 +2,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
-import { isTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
+import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 
 const REFUSALS = {
 	tuning:

@@ -44,11 +44,12 @@ export type ProtocolEstimate = { readonly protocol: string } & (
 );
 
 /**
- * Returns the job's protocol or its technique's default. Undefined if the technique is unknown or has only
- * one protocol.
+ * Returns the job's protocol, with any alias resolved, or its technique's default. Undefined if the technique is
+ * unknown or has only one protocol.
  */
 export function protocolOf(job: OpenJob): unknown {
-	return job.protocol ?? ALL_TECHNIQUES.find(({ name }) => name === job.technique)?.protocols?.whenAbsent;
+	const protocols = ALL_TECHNIQUES.find(({ name }) => name === job.technique)?.protocols;
+	return protocols?.aliases?.get(job.protocol) ?? job.protocol ?? protocols?.whenAbsent;
 }
 
 type Candidate = { readonly protocol: string } & (

@@ -102,6 +102,8 @@ export interface Technique<
 export interface Protocols<Resolved> {
 	/** The values of `protocol` in job files. */
 	readonly names: readonly string[];
+	/** Other accepted values of `protocol`, each with the name that it stands for. */
+	readonly aliases?: ReadonlyMap<unknown, string>;
 	/** The default of `protocol`: one of the names, or `automatic` (src/catalog/protocolChoice.ts). */
 	readonly whenAbsent: string;
 	/** Returns a reason not to choose the job's protocol for these participants, even though it would work. */

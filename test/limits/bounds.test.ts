@@ -84,7 +84,7 @@ const EDGES: Record<string, Edge[]> = {
 			"answers of a release",
 			65_533,
 			65_534,
-			/262144 answers/,
+			/262144 candidate answers/,
 			(largest) => release(...Array(3).fill(answers(65_535)), answers(1), answers(largest)),
 		],
 		["a column's bound", 3.5e38, above(3.5e38), /too large/, (bound) => boundsSchema.parse([-bound, 0])],

@@ -5,7 +5,8 @@ import { techniqueOf } from "../../catalog/techniques.ts";
 import type { Specification } from "../../jobs/specification.ts";
 import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
 import { recordRate } from "../../techniques/training/job/privacyChoice.ts";
-import { isTreeJob, type ResolvedTreeJob } from "../../techniques/trees/job/treeJob.ts";
+import type { ResolvedTreeJob } from "../../techniques/trees/job/treeJob.ts";
+import { isTreeJob } from "../../techniques/trees/job/treeKinds.ts";
 
 /** Of a federation, or in the same form of one organization alone. */
 export type SimulatedJob = ResolvedJobSpec | ResolvedTreeJob;

@@ -3,7 +3,7 @@ import { colognePhonetic } from "cologne-phonetic";
 import { doubleMetaphone } from "double-metaphone";
 import { BETWEEN_KEY_COLUMNS } from "../../data/features/keyColumns.ts";
 import { isoDate } from "./dates.ts";
-import type { KeyField } from "./keyForms.ts";
+import type { KeyField } from "./fieldSchema.ts";
 import { restoredInteger, withoutLeadingZeros } from "./numbers.ts";
 import { normalIdentifier, withoutDifferences } from "./text.ts";
 

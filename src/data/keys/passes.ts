@@ -3,8 +3,14 @@
  * names some fields, or parts of them. A record has one key for each pass whose fields it has.
  */
 
+import type { KeyField } from "./fieldSchema.ts";
 import { type Reading, soundOf } from "./fields.ts";
-import type { KeyField, KeyForms } from "./keyForms.ts";
+
+/** The part of a job's `keys` section that determines its match keys. */
+interface MatchRules {
+	readonly fields: readonly KeyField[];
+	readonly passes?: "auto" | string[][] | undefined;
+}
 
 export const MAX_PASSES = 64;
 /** The most fields that passes are derived from: the work doubles with each. */
@@ -33,7 +39,7 @@ interface Problem {
 }
 
 /** What is wrong with a job's passes; nothing for a job without passes. */
-export function passProblems({ fields, passes }: Pick<KeyForms, "fields" | "passes">): Problem[] {
+export function passProblems({ fields, passes }: MatchRules): Problem[] {
 	if (passes === undefined) return [];
 	const names = fieldNames(fields);
 	const problem = (message: string) => [{ path: ["fields"], message }];
@@ -68,9 +74,9 @@ interface CompiledPasses {
 	readonly passes: readonly (readonly number[])[];
 }
 
-const compiledPasses = new WeakMap<KeyForms, CompiledPasses>();
+const compiledPasses = new WeakMap<MatchRules, CompiledPasses>();
 
-function compiled({ fields, passes }: KeyForms): CompiledPasses {
+function compiled({ fields, passes }: MatchRules): CompiledPasses {
 	if (!Array.isArray(passes)) throw new Error("Passes are derived when the job is resolved.");
 	const names = fieldNames(fields);
 	const written = [...new Set(passes.flat())];
@@ -86,7 +92,7 @@ function compiled({ fields, passes }: KeyForms): CompiledPasses {
 }
 
 /** A record's match keys in the order of the passes. Each begins with the number of its pass. */
-export function matchKeysOf(readings: readonly Reading[], forms: KeyForms): string[] {
+export function matchKeysOf(readings: readonly Reading[], forms: MatchRules): string[] {
 	const known = compiledPasses.get(forms) ?? compiled(forms);
 	compiledPasses.set(forms, known);
 	const values = known.terms.map((term) => term(readings));

@@ -76,3 +76,6 @@ export function drawDummies(
 	const hashes = commonDummies(context, place, noise).map((hash, i) => (i < common ? hash : randomBytes(32)));
 	return { hashes, common };
 }
+
+/** The plan of a PSI job: the noise of a differentially private count or sum, or null for an exact result. */
+export type PsiPlan = CountNoise | null;

@@ -3,7 +3,7 @@
  * fields whose Fellegi-Sunter agreement weights reach a threshold is a candidate. The weights are fixed for each kind,
  * because estimating them would need both organizations' records.
  */
-import type { KeyField } from "../../data/keys/keyForms.ts";
+import type { KeyField } from "../../data/keys/fieldSchema.ts";
 import { fieldNames } from "../../data/keys/passes.ts";
 
 /** One way in which a field can agree. */

@@ -9,8 +9,8 @@ import { TAG_BYTES } from "../../../crypto/psi/commonTags.ts";
 import { HASH_BYTES } from "../../../crypto/psi/keyHash.ts";
 import { cpuSecondsOf, type Effort, measured, type Sample } from "../../jobs/effort.ts";
 import type { LocalJob } from "../../jobs/localJob.ts";
+import type { PsiPlan } from "./countNoise.ts";
 import type { PsiJob } from "./specification.ts";
-import type { PsiPlan } from "./technique.ts";
 import { exchangeByTransfer } from "./transfer/rehearsal.ts";
 import { psiWorkerTasks } from "./workerTasks.ts";
 

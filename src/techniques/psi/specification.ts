@@ -23,7 +23,16 @@ export const psiJobSchema = z
 		name: jobName,
 		technique: z.literal("psi"),
 		protocol: z
-			.enum(["x25519", "oblivious_transfer", "ristretto255", "shares_of_zero", "published_set"])
+			.enum([
+				"x25519",
+				"oblivious_transfer",
+				"ristretto255",
+				"multi_party",
+				"published_set",
+				"shares_of_zero",
+			])
+			// Signed jobs and their hashes have the value `shares_of_zero`.
+			.transform((name) => (name === "multi_party" ? "shares_of_zero" : name))
 			.describe(
 				"The PSI protocol. `x25519` and `oblivious_transfer` are for two semi-honest parties. `ristretto255` adds commitments and proofs that detect a party that changes its keys or its secret. `multi_party` is for up to 100 organizations; `shares_of_zero` is an alias, and is the value that signed jobs show. `published_set` sends a large encoded list once, which later jobs query again.",
 			)

@@ -15,7 +15,7 @@ import type { Technique } from "../../jobs/technique.ts";
 import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { PARTITIONS } from "../../privacy/budget/records.ts";
 import { namedColumns } from "../queries/namedColumns.ts";
-import { type CountNoise, eventOf, planCountNoise } from "./countNoise.ts";
+import { eventOf, type PsiPlan, planCountNoise } from "./countNoise.ts";
 import { keysQueried, psiDisclosure } from "./disclosure.ts";
 import { comparisonBytes } from "./keyRecords.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "./organizations.ts";
@@ -30,9 +30,6 @@ import {
 	stepsOf,
 	withDerivedPasses,
 } from "./specification.ts";
-
-/** Of a count with a promise; nothing otherwise. */
-export type PsiPlan = CountNoise | null;
 
 export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 	name: "psi",
@@ -54,6 +51,7 @@ export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 	jobPlan,
 	protocols: {
 		names: ["x25519", "oblivious_transfer", "ristretto255", "shares_of_zero"],
+		aliases: new Map([["multi_party", "shares_of_zero"]]),
 		whenAbsent: "x25519",
 		inadvisable: ({ protocol, data }, { participants }) =>
 			protocol === "shares_of_zero" && (data.from?.length ?? participants) === 2

@@ -4,6 +4,7 @@ import { TAG_BYTES, tagsOf } from "../../../crypto/psi/commonTags.ts";
 import { elementsOfHashes, multiplyElements, secretOf } from "../../../crypto/psi/ristrettoPoints.ts";
 import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../crypto/psi/x25519Points.ts";
 import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
+import type { PsiPlan } from "./countNoise.ts";
 import { ChunkFile, chunksOf } from "./lists/chunkFile.ts";
 import { matchedPlaces, sortedTags } from "./lists/matching.ts";
 import {
@@ -14,7 +15,6 @@ import {
 	type ReceivedAnswer,
 } from "./provenAnswers.ts";
 import { mostKeys, type PsiJob } from "./specification.ts";
-import type { PsiPlan } from "./technique.ts";
 
 type Job = LocalJob<PsiJob, PsiPlan>;
 

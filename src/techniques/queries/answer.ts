@@ -1,6 +1,7 @@
 /** Turns the noisy sum into a query's answer. This is post-processing, so it costs no privacy. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Caveats } from "./caveats.ts";
+import type { Bounds } from "../../data/features/featureColumns.ts";
+import type { AnswerWarning } from "../../jobs/results/answerWarnings.ts";
 import { countEstimate, type Estimate, gaussianLaw, linearEstimate, type NoiseLaw } from "./estimate.ts";
 import { sumScale, VALUE_ROUNDING } from "./localVector.ts";
 import { type MomentAnswer, meanAnswer, varianceAnswer } from "./moments.ts";
@@ -15,6 +16,12 @@ import {
 	type TopKAnswer,
 	topKAnswer,
 } from "./tables.ts";
+
+export interface Caveats {
+	/** The bounds that the column's values were clamped to. */
+	readonly clampedTo?: Bounds;
+	readonly warnings?: readonly AnswerWarning[];
+}
 
 export type QueryAnswer = Caveats & Estimates;
 

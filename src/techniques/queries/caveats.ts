@@ -4,17 +4,11 @@ import { type Bounds, columnsOf, dayOf } from "../../data/features/featureColumn
 import type { DatasetSchema } from "../../data/schema.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
 import { type AnswerWarning, warningsField, warningsIn } from "../../jobs/results/answerWarnings.ts";
-import type { QueryAnswer } from "./answer.ts";
+import type { Caveats, QueryAnswer } from "./answer.ts";
 import type { Estimate } from "./estimate.ts";
 import { sumScale } from "./localVector.ts";
 import type { QueryRelease, ReleasedAnswer } from "./release.ts";
 import type { QuerySpec } from "./spec.ts";
-
-export interface Caveats {
-	/** The bounds that the column's values were clamped to. */
-	readonly clampedTo?: Bounds;
-	readonly warnings?: readonly AnswerWarning[];
-}
 
 /** An answer with the bounds that its values were clamped to, and a warning if the schema expects values outside them. */
 export function withCaveats(answer: QueryAnswer, query: QuerySpec, schema: DatasetSchema): QueryAnswer {

@@ -3,11 +3,9 @@
  * learns.
  */
 
-import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { DatasetSchema } from "../../data/schema.ts";
 import {
 	aggregated,
 	DECLARED_SIZE,
@@ -16,14 +14,7 @@ import {
 	statementOf,
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
-import {
-	cohortSize,
-	jobDescription,
-	jobName,
-	minimumSurvivors,
-	phaseTimeoutMs,
-} from "../../jobs/keys/commonKeys.ts";
-import { described, describedData, otherDescription } from "../../jobs/keys/describedRecords.ts";
+import { described, otherDescription } from "../../jobs/keys/describedRecords.ts";
 import { aboveStatedCap, publicSizeOf } from "../../jobs/keys/recordCap.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
@@ -38,20 +29,8 @@ import { namedColumns } from "./namedColumns.ts";
 import { queryPasses } from "./passes.ts";
 import { planQuery, type QueryPlan } from "./plan.ts";
 import { presentQuery } from "./presentation.ts";
+import { type QueryJob, queryJobSchema, type ResolvedQueryJob } from "./queryJob.ts";
 import { answerIn, UNANSWERED } from "./queryRound.ts";
-import { federatedQuerySchema } from "./spec.ts";
-
-export const queryJobSchema = z.strictObject({
-	name: jobName,
-	technique: z.literal("query"),
-	description: jobDescription,
-	data: describedData,
-	query: federatedQuerySchema,
-	aggregation: z.strictObject({ minimumSurvivors, cohortSize, phaseTimeoutMs }).prefault({}),
-});
-
-type QueryJob = z.infer<typeof queryJobSchema>;
-export type ResolvedQueryJob = QueryJob & { data: { description: DatasetSchema } };
 
 function queryJobHash(spec: ResolvedQueryJob): Uint8Array {
 	return hashFields("althing/query-job/1", encodeCanonical(spec as never));

@@ -10,8 +10,8 @@ import type {
 	SumTasks,
 } from "../../jobs/sumRounds.ts";
 import type { QueryPlan } from "./plan.ts";
+import type { ResolvedQueryJob } from "./queryJob.ts";
 import { answerState, contributeToQuery } from "./queryRound.ts";
-import type { ResolvedQueryJob } from "./technique.ts";
 
 type Job = LocalJob<ResolvedQueryJob, QueryPlan>;
 

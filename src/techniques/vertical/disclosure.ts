@@ -1,10 +1,8 @@
-/** The disclosure statements of vertical federated learning: split networks and boosted trees. */
+/** The disclosure statement of split learning, and the parts that vertical trees share with it. */
 import {
 	aggregated,
 	alignmentItems,
-	EXACT,
 	OWN_ALIGNMENT,
-	PARTICIPANTS,
 	PUBLIC_SIZE,
 	protectionOf,
 	type StatedPrivacy,
@@ -12,13 +10,12 @@ import {
 } from "../../jobs/commonDisclosures.ts";
 import type { Audience, Disclosure, Protection } from "../../jobs/disclosure.ts";
 import { alignmentOf } from "../psi/alignment.ts";
-import type { VerticalTreesJob } from "./trees/specification.ts";
 import type { VerticalJob } from "./verticalSpec.ts";
 
-const LABEL_HOLDER: Audience = { kind: "submitter" };
+export const LABEL_HOLDER: Audience = { kind: "submitter" };
 
 /** Neighboring datasets have the same keys, and differ in whether one organization's row contributes or is zero. */
-function rowProtection(privacy: StatedPrivacy): Protection {
+export function rowProtection(privacy: StatedPrivacy): Protection {
 	const protection = protectionOf(privacy);
 	return protection.kind === "differential_privacy" ? { ...protection, unit: "aligned_record" } : protection;
 }
@@ -52,32 +49,5 @@ export function splitModelDisclosure(spec: VerticalJob): Disclosure {
 			PUBLIC_SIZE,
 		],
 		[OWN_ALIGNMENT, isExact && "Without noise, split learning reveals every training label."],
-	);
-}
-
-export function verticalTreesDisclosure(spec: VerticalTreesJob): Disclosure {
-	const noised = { to: PARTICIPANTS, protection: rowProtection(spec.privacy), assumes: [] };
-	return statementOf(
-		[
-			...alignmentItems(alignmentOf(spec), LABEL_HOLDER),
-			{
-				id: "schema",
-				what: "your dataset's schema: column names, bounds and categories",
-				to: PARTICIPANTS,
-				protection: EXACT,
-				assumes: [],
-			},
-			{ id: "own_contribution", what: "your trees: splits, leaf values and leaf counts", ...noised },
-			{
-				id: "randomized_labels",
-				what: "the submitter's label of each training record, under randomized response",
-				...noised,
-			},
-			PUBLIC_SIZE,
-		],
-		[
-			OWN_ALIGNMENT,
-			"The proof that charges the choice of splits as a Gaussian mechanism is also our own and unreviewed.",
-		],
 	);
 }

@@ -73,6 +73,7 @@ describe("a job file", () => {
 			anyReading(psi({ protocol: "automatic" }), undefined, participants) as { protocol?: string };
 		expect(read(2).protocol).toBe("x25519");
 		expect(read(3).protocol).toBe("shares_of_zero");
+		expect(anyReading(psi({ protocol: "multi_party" }), undefined, 3)).toEqual(read(3));
 		const counted = psi({ protocol: "automatic", results: { kind: "count" } });
 		expect(() => anyReading(counted, undefined, 3)).toThrow(
 			/as x25519: Protocol x25519 compares at most 2 organizations/,

@@ -6,6 +6,7 @@ import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import { slackDelta } from "../../../src/privacy/noiseShares.ts";
 import { queryLocalVector } from "../../../src/techniques/queries/localVector.ts";
 import { planQuery } from "../../../src/techniques/queries/plan.ts";
+import type { ResolvedQueryJob } from "../../../src/techniques/queries/queryJob.ts";
 import {
 	answerIn,
 	answerState,
@@ -13,7 +14,6 @@ import {
 	UNANSWERED,
 } from "../../../src/techniques/queries/queryRound.ts";
 import { federatedQuerySchema } from "../../../src/techniques/queries/spec.ts";
-import type { ResolvedQueryJob } from "../../../src/techniques/queries/technique.ts";
 import { planJob } from "../catalog/jobPlan.ts";
 import { peopleRecords, population } from "../techniques/queries/recordsForTests.ts";
 

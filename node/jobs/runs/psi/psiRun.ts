@@ -16,6 +16,7 @@ import {
 	TransferIntersection,
 } from "../../../../protocols/psi/index.ts";
 import { warningsField } from "../../../../src/jobs/results/answerWarnings.ts";
+import type { PsiPlan } from "../../../../src/techniques/psi/countNoise.ts";
 import { addedKeys } from "../../../../src/techniques/psi/countNoise.ts";
 import { lowRecallWarning } from "../../../../src/techniques/psi/report/warnings.ts";
 import { answersOnce } from "../../../../src/techniques/psi/restarts.ts";
@@ -25,7 +26,6 @@ import {
 	type PsiJob,
 	stepsOf,
 } from "../../../../src/techniques/psi/specification.ts";
-import type { PsiPlan } from "../../../../src/techniques/psi/technique.ts";
 import type { KeyMeter } from "../../admission/keyQuota.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun, type RunChannel } from "../channelRun.ts";

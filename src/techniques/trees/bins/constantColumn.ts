@@ -4,7 +4,7 @@
  * feature importance.
  */
 import { sumOf } from "../rounds/step.ts";
-import type { Probe } from "./distribution.ts";
+import type { Probe } from "../rounds/treeState.ts";
 
 /** Standard deviations of its noise that the share outside the most frequent bin may reach. */
 const DOUBT = 2.5;

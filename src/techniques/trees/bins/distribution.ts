@@ -3,9 +3,7 @@
 import type { Bounds } from "../../../data/features/featureColumns.ts";
 import { edgesUpTo } from "../model/treeModel.ts";
 import { startsOf, sumOf } from "../rounds/step.ts";
-
-/** A code, and the measured share of the values below it. */
-export type Probe = readonly [code: number, share: number];
+import type { Probe } from "../rounds/treeState.ts";
 
 /** A distribution function that is linear between its points; both lists ascend. */
 export interface Distribution {

@@ -7,18 +7,10 @@
 import { type Column, edgesWithin, type OrderedColumn, type Table } from "../job/table.ts";
 import { type ColumnBins, edgesUpTo } from "../model/treeModel.ts";
 import { type Step, type StepSize, startsOf, sumOf } from "../rounds/step.ts";
-import type { Surveyed, TreeState } from "../rounds/treeState.ts";
+import type { Probe, Surveyed, TreeState } from "../rounds/treeState.ts";
 import { leastAlike } from "./binnedRecords.ts";
 import { categoryShares, orderedShares } from "./constantColumn.ts";
-import {
-	evenEdges,
-	fitDistribution,
-	type Probe,
-	quantileOf,
-	sharesBetween,
-	sharesOf,
-	spreadOf,
-} from "./distribution.ts";
+import { evenEdges, fitDistribution, quantileOf, sharesBetween, sharesOf, spreadOf } from "./distribution.ts";
 
 const FEWEST_PROBES = 3;
 /** Of the rounds of a job with noise, and so of its budget. */

@@ -5,8 +5,8 @@
  */
 import type { Table } from "../job/table.ts";
 import { leavesOf, mapLeaves, type Tree } from "../model/treeModel.ts";
-import { NEWTON_FACTOR } from "../rounds/examples.ts";
 import type { Step } from "../rounds/step.ts";
+import { NEWTON_FACTOR } from "../rounds/step.ts";
 import { type Bud, type TreeState, withTree } from "../rounds/treeState.ts";
 import { type GrowthSums, growthSums, type MeasuredBud } from "./growthSums.ts";
 import { type LeafSums, withValues } from "./leaves.ts";

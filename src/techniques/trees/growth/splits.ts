@@ -1,10 +1,8 @@
 /** The best split of one column, from its histogram: the gain of XGBoost (Chen and Guestrin 2016), over all outputs. */
-import type { Column } from "../job/table.ts";
-import type { Axis, Split } from "../model/treeModel.ts";
 
-export interface Candidate extends Split {
-	readonly gain: number;
-}
+import type { Column } from "../job/table.ts";
+import type { Axis } from "../model/treeModel.ts";
+import type { Candidate } from "../rounds/treeState.ts";
 
 export interface SplitRules {
 	/** Added to the weight of either side. */

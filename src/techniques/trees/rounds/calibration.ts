@@ -4,8 +4,7 @@
  * and a factor for the log-odds, by Newton steps on unclipped residuals.
  */
 import type { Table } from "../job/table.ts";
-import { NEWTON_FACTOR } from "./examples.ts";
-import { onGrid, type Step, type StepSize } from "./step.ts";
+import { NEWTON_FACTOR, onGrid, type Step, type StepSize } from "./step.ts";
 import type { TreeState } from "./treeState.ts";
 
 export const CALIBRATION_SIZE: StepSize = { length: 5, touched: 5 };

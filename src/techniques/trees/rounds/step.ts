@@ -88,3 +88,6 @@ export function stratified(draw: Draw, count: number, below: number): number[] {
 	const startOf = (stretch: number) => Math.floor((stretch * below) / count);
 	return Array.from({ length: count }, (_, i) => startOf(i) + draw(startOf(i + 1) - startOf(i)));
 }
+
+/** Residuals and curvatures are scaled to norms of at most 1: Newton's step is so many times their ratio. */
+export const NEWTON_FACTOR = 4;

@@ -8,18 +8,24 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { unitOf } from "../../../learning/formats/describedRecords.ts";
 import { float64FromBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
-import type { Probe } from "../bins/distribution.ts";
-import type { Candidate } from "../growth/splits.ts";
 import { tableOf } from "../job/table.ts";
 import type { ResolvedTreeJob } from "../job/treeJob.ts";
 import {
 	type ColumnBins,
 	leavesOf,
 	mapLeaves,
+	type Split,
 	type Term,
 	type Tree,
 	type TreeModel,
 } from "../model/treeModel.ts";
+
+/** A code, and the measured share of the values below it. */
+export type Probe = readonly [code: number, share: number];
+
+export interface Candidate extends Split {
+	readonly gain: number;
+}
 
 /** What the first rounds have found of one column so far. */
 export interface Surveyed {

@@ -9,7 +9,7 @@ import { PLAIN_ROUNDS } from "../../../jobs/traits.ts";
 import { alignmentOf } from "../../psi/alignment.ts";
 import { comparisonBytes } from "../../psi/keyRecords.ts";
 import { ALIGNMENT_LENGTH } from "../alignment.ts";
-import { verticalTreesDisclosure } from "../disclosure.ts";
+import { verticalTreesDisclosure } from "./disclosure.ts";
 import { initialState, modelIn } from "./globalState.ts";
 import { DRAWN, planVerticalTrees, type VerticalTreesPlan, verticalTreesCharges } from "./plan.ts";
 import { presentVerticalTrees } from "./presentation.ts";

@@ -22,6 +22,13 @@ it("takes so many organizations for enough as can be told apart among those that
 	expect(setIntersection.plan(enough(3), { participants: 5, corruption: 1 } as never)).toBeNull();
 });
 
+it("stores protocol multi_party as shares_of_zero, so that both spellings have one hash", () => {
+	const [preferred, stored] = ["multi_party", "shares_of_zero"].map((protocol) => enough(3, { protocol }));
+	expect(preferred!.protocol).toBe("shares_of_zero");
+	expect(setIntersection.hash(preferred!)).toEqual(setIntersection.hash(stored!));
+	expect(() => enough(3, { protocol: "multiparty" })).toThrow("multi_party");
+});
+
 it("asks more memory and time for a comparison at each organization than for one", async () => {
 	const who = { participants: 5, corruption: 0, minimumSurvivors: 5 };
 	const [all, some] = [enough(5), enough(3)].map((spec) =>

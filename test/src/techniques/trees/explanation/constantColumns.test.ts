@@ -4,13 +4,13 @@ import { datasetSchemaShape, prepare } from "../../../../../src/data/schema.ts";
 import { orderedShares } from "../../../../../src/techniques/trees/bins/constantColumn.ts";
 import {
 	fitDistribution,
-	type Probe,
 	sharesBetween,
 	sharesOf,
 } from "../../../../../src/techniques/trees/bins/distribution.ts";
 import { explain } from "../../../../../src/techniques/trees/explanation/effects.ts";
 import { predict } from "../../../../../src/techniques/trees/model/treeModel.ts";
 import { sumOf } from "../../../../../src/techniques/trees/rounds/step.ts";
+import type { Probe } from "../../../../../src/techniques/trees/rounds/treeState.ts";
 import { seededRandomForTests } from "../../../../../testnet/simulate/seededRandom.ts";
 import { seededWordsForTests } from "../../../privacy/seededWordsForTests.ts";
 import { BEACON, PRIVATE, treeJob, WHO } from "../training/treeJobs.ts";

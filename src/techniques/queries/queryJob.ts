@@ -1,0 +1,24 @@
+/** The job file of a federated query. */
+import { z } from "zod";
+import type { DatasetSchema } from "../../data/schema.ts";
+import {
+	cohortSize,
+	jobDescription,
+	jobName,
+	minimumSurvivors,
+	phaseTimeoutMs,
+} from "../../jobs/keys/commonKeys.ts";
+import { describedData } from "../../jobs/keys/describedRecords.ts";
+import { federatedQuerySchema } from "./spec.ts";
+
+export const queryJobSchema = z.strictObject({
+	name: jobName,
+	technique: z.literal("query"),
+	description: jobDescription,
+	data: describedData,
+	query: federatedQuerySchema,
+	aggregation: z.strictObject({ minimumSurvivors, cohortSize, phaseTimeoutMs }).prefault({}),
+});
+
+export type QueryJob = z.infer<typeof queryJobSchema>;
+export type ResolvedQueryJob = QueryJob & { data: { description: DatasetSchema } };
