@@ -11,7 +11,7 @@ const REFUSALS = {
 		"The canary audit supports only neural networks and regressions. For this model, `althing budget audit` checks that every release was charged",
 };
 
-/** @throws AlthingError `job.invalid`, saying what to do instead for a model for tables */
+/** @throws AlthingError `job.invalid` for a tree model, with advice on what to use instead */
 export function checkNetworkJob(
 	spec: Readonly<Record<string, unknown>>,
 	use: keyof typeof REFUSALS,

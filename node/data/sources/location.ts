@@ -65,7 +65,7 @@ export interface UnreadFile {
 export interface StreamSettings {
 	/** For the batches of one job. */
 	readonly batchMemoryMiB: number;
-	/** For one reading engine. */
+	/** The limits of one DuckDB instance. */
 	readonly engineMemoryMiB: number;
 	readonly engineThreads: number;
 	/** Absent if remote sources are not allowed. */

@@ -1,6 +1,6 @@
 /**
- * The rounds of a job for tables over records that do not fit in memory. Where the samples of several rounds fit, one
- * pass draws them all; otherwise every round takes a pass, block by block.
+ * Computes the histograms of a boosted-tree job over a streamed dataset. One pass draws the samples of
+ * several rounds if they fit in memory. Otherwise each round makes its own pass.
  */
 import { hasCode } from "../../../crypto/error.ts";
 import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
@@ -29,7 +29,7 @@ export class HistogramStream {
 	}
 
 	/**
-	 * A round's exact sums, as `RoundSums` has them; one round after another, however they are asked for.
+	 * Returns a round's exact sums, as `RoundSums` defines them. Concurrent calls are serialized.
 	 * @throws AlthingError `data.*`, `training.bad_state`
 	 */
 	sums(round: number, state: Uint8Array): Promise<Float64Array> {

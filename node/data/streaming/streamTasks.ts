@@ -33,7 +33,7 @@ export interface StreamedSet {
 export interface SurveyedSet extends StreamedSet {
 	/** The node's secret 32-byte key, to sketch the records in the same pass. */
 	readonly sketchKey?: Uint8Array;
-	/** What the operator states about the formats of the columns. */
+	/** The column formats declared by the operator. */
 	readonly stated?: StatedFormats | undefined;
 	/** The stored formats of a registered dataset, which are not detected again. */
 	readonly known?: Pick<FileLocation, "formats" | "texts">;
@@ -87,7 +87,7 @@ export interface Surveyed {
 	readonly location: StreamedLocation;
 	/** The names of the feature columns. */
 	readonly columns: readonly string[];
-	/** As asked for, or `cells` if there are too many rows to count their occurrences. */
+	/** The requested kind, or `cells` if there are too many rows to count occurrences. */
 	readonly split: SplitKind;
 	/** A digest of the names of the columns that the split hashes. */
 	readonly dealtBy: string;

@@ -3,7 +3,7 @@ import type { Participation } from "../../jobs/participation.ts";
 import type { Space } from "../sweeps/space.ts";
 import type { Score } from "../sweeps/sweep.ts";
 
-/** What was simulated. */
+/** The conditions of the simulation. */
 export interface Conditions {
 	readonly source:
 		| { readonly kind: "shipped" | "public"; readonly name: string }
@@ -41,6 +41,6 @@ export interface Report {
 	readonly tables: readonly Table[];
 	/** Paragraphs. */
 	readonly method: readonly string[];
-	/** For CSV, not rounded. */
+	/** Unrounded values for CSV. */
 	readonly rows: readonly Readonly<Record<string, string | number | undefined>>[];
 }

@@ -39,7 +39,7 @@ interface IndependentBound {
 	/** If the mechanism is a Gaussian one: its epsilon is at least this. */
 	readonly gaussianEpsilonLower: number;
 	readonly refutesClaim: boolean;
-	/** Of the threshold that gave `gaussianEpsilonLower`, with their confidence bounds. */
+	/** The rates at the threshold that gave `gaussianEpsilonLower`, with confidence bounds. */
 	readonly truePositiveRate: RateBounds;
 	readonly falsePositiveRate: RateBounds;
 }

@@ -39,8 +39,8 @@ export interface TrainingRun {
 	readonly trainer: Trainer;
 	readonly canaries: readonly Canary[];
 	/**
-	 * What the attacker looks at: every round's sum (the strongest that the claim covers), or the
-	 * final model alone, judging example canaries by their loss. Default `sums`.
+	 * The attacker's view: every round's sum (the default, and the strongest that the claim covers), or only
+	 * the final model, in which example canaries are scored by their loss.
 	 */
 	readonly attacker?: "sums" | "model";
 	/** Defaults to a plaintext sum, which gives the same result. */
@@ -226,7 +226,7 @@ function alongGradient({ released, realSum, clippingNorm }: SeenRound, gradient:
 }
 
 /**
- * How records of the job are clipped, if this attacker can read its rounds.
+ * Returns the job's clipping, if the attack supports the job.
  * @throws AlthingError `audit.unsupported`
  */
 function clippingOf({ privacy, compression }: ResolvedJobSpec): Extract<Clipping, { norm: number }> {

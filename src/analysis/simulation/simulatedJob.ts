@@ -8,14 +8,14 @@ import { recordRate } from "../../techniques/training/job/privacyChoice.ts";
 import type { ResolvedTreeJob } from "../../techniques/trees/job/treeJob.ts";
 import { isTreeJob } from "../../techniques/trees/job/treeKinds.ts";
 
-/** Of a federation, or in the same form of one organization alone. */
+/** A federated or single-organization training job. */
 export type SimulatedJob = ResolvedJobSpec | ResolvedTreeJob;
 
 export function trainsTrees(spec: SimulatedJob): spec is ResolvedTreeJob {
 	return isTreeJob(spec);
 }
 
-/** The key of a job whose effect a simulation would miss; undefined where there is none. */
+/** Returns the first job key that cannot be simulated, if any. */
 export function unsimulatedKey(job: Specification): string | undefined {
 	if (!techniqueOf(job).trains) return `technique ${job.technique}`;
 	const spec = job as SimulatedJob;
@@ -49,7 +49,7 @@ export function unsimulated(key: string): AlthingError {
 	);
 }
 
-/** Training records of all sites together, as the job's public batch implies; undefined where it has none. */
+/** Returns the total number of training records implied by the job's public batch size, if it has one. */
 export function statedRecords(spec: SimulatedJob, sites: number): number | undefined {
 	if (trainsTrees(spec)) return undefined;
 	const { privacy, training } = spec;
@@ -59,7 +59,10 @@ export function statedRecords(spec: SimulatedJob, sites: number): number | undef
 		: Math.floor(training.expectedBatch! / recordRate(privacy));
 }
 
-/** The job with the public batch of so many training records: gradient sums are divided by it. */
+/**
+ * Returns the job with its public batch size fitted to this many training records. Gradient sums are divided
+ * by that size.
+ */
 export function sizedFor(spec: SimulatedJob, trainingRecords: number, sites: number): SimulatedJob {
 	const perSite = Math.ceil(trainingRecords / sites);
 	if (trainsTrees(spec)) {

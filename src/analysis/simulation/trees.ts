@@ -1,4 +1,7 @@
-/** A job for tables in one process: the sites' contributions, exactly as nodes compute them, summed without masks. */
+/**
+ * Simulates a boosted-tree job in one process. Contributions are computed by the node's own code and summed
+ * in plaintext.
+ */
 
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { SplitDataset } from "../../data/split/partition.ts";
@@ -16,10 +19,11 @@ import { TreeSite } from "../../techniques/trees/rounds/treeSite.ts";
 import { decodeTreeState, encodeTreeState, modelIn } from "../../techniques/trees/rounds/treeState.ts";
 
 /**
- * @param sites records as a model takes them
- * @param beacon of the job's start
- * @param words that noise is made of
- * @returns the model, the last state, and the metrics of the last round, which are the final evaluation if the job has one
+ * @param sites each participant's encoded records
+ * @param beacon the job's initial beacon
+ * @param words the source of randomness for noise
+ * @returns the model, the last state, and the last round's metrics, which are the final evaluation if the job
+ *   has one
  */
 export function trainTrees(
 	spec: ResolvedTreeJob,

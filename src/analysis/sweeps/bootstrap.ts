@@ -13,7 +13,7 @@ export function bootstrap<Item, Value>(
 	return Array.from({ length: RESAMPLES }, () => statistic(sample.map(draw)));
 }
 
-/** Where the middle 95 % of the values lie. */
+/** Returns the central 95 % interval of the values. */
 export function percentileInterval(values: readonly number[]): readonly [low: number, high: number] {
 	const sorted = Float64Array.from(values).sort();
 	const outside = Math.floor(0.025 * sorted.length);

@@ -59,8 +59,9 @@ export function selectTerms(
 }
 
 /**
- * By the normal equations, which are close to the identity here: elimination needs no pivoting.
- * @param counts how often each point counts; once by default
+ * Solves least squares by the normal equations. They are close to the identity here, so elimination needs no
+ * pivoting.
+ * @param counts the weight of each point; 1 by default
  */
 export function leastSquares(
 	terms: readonly Term[],
@@ -95,7 +96,7 @@ function degreesUpTo(total: number, [own, ...others]: readonly number[]): number
 	);
 }
 
-/** By degree, from the recurrence of Gram's polynomials. With infinitely many levels they are Legendre's. */
+/** Returns the values of Gram's polynomials by degree. With infinitely many levels they are Legendre's. */
 function polynomials(place: number, levels: number): number[] {
 	const x = 2 * (Number.isFinite(levels) ? (Math.floor(place * levels) + 0.5) / levels : place) - 1;
 	const link = (k: number) => Math.sqrt((k * k * (1 - (k / levels) ** 2)) / (4 * k * k - 1));

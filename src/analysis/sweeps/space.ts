@@ -21,8 +21,9 @@ const MAX_CANDIDATES = 1000;
 const LEVELS_OF_RANGE = 6;
 
 /**
- * Where no hyperparameter is given, all vary around the job's values. Otherwise the others stay as they are written.
- * @throws AlthingError `job.invalid` for a value that no job file may have, `analysis.unsupported`
+ * Completes a search space. If no hyperparameter is given, all vary around the job's values. Otherwise the
+ * others stay fixed.
+ * @throws AlthingError `job.invalid` for a value that job files do not allow, `analysis.unsupported`
  */
 export function spaceOf(job: SimulatedJob, given: Space): Space {
 	for (const parameter of parametersOf(given).filter((one) => one !== "noiseMultiplier"))

@@ -1,4 +1,4 @@
-/** What all sweeps have in common: trials that somebody else carries out, and figures from fresh seeds. */
+/** The core shared by all sweeps: trial requests, seed ranges, and estimates from fresh seeds. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Distance } from "../../learning/measures/distance.ts";
 import type { Measures } from "../../learning/measures/figures.ts";
@@ -10,7 +10,7 @@ import type { Space } from "./space.ts";
 /** The measures that a sweep can maximize. */
 export type Score = "accuracy" | "auc" | "f1" | "r2";
 
-/** Of a model to the one without privacy. */
+/** Measures of a model's distance from the baseline without privacy. */
 export const DISTANCES = [
 	"accuracyLost",
 	"disagreement",
@@ -45,7 +45,7 @@ export interface MeasuredTrial {
 	readonly measures: { readonly [M in Measure]?: number | undefined };
 }
 
-/** Or why nodes would not run the setting, on any seed. */
+/** A trial's measurements, or the reason why nodes would refuse its setting. */
 export type TrialResult = MeasuredTrial | { readonly refusal: string };
 
 export interface Sweep {
@@ -53,8 +53,8 @@ export interface Sweep {
 	readonly space: Space;
 	readonly score: Score;
 	/**
-	 * The results, in the order of the requests. The same request has the same result, and is computed once.
-	 * @param stage for whoever watches
+	 * Returns the results in request order. Identical requests are computed once.
+	 * @param stage a label for progress output
 	 */
 	run(stage: string, requests: readonly TrialRequest[]): Promise<TrialResult[]>;
 }
@@ -62,17 +62,17 @@ export interface Sweep {
 export interface Effort {
 	/** Settings drawn for one level of privacy. */
 	readonly candidates: number;
-	/** Behind each reported figure, at least 2. */
+	/** The number of seeds behind each reported value, at least 2. */
 	readonly seeds: number;
 }
 
 /**
- * Where the seeds of each use begin. The best of many noisy scores is too good (the winner's curse), so no seed that
- * has decided anything is among those that are reported.
+ * The first seed of each stage. The best of many noisy scores is biased upward (the winner's curse), so seeds
+ * used for selection are never used for reporting.
  */
 export const FIRST_SEED = { search: 0, check: 1_000_000, fresh: 2_000_000, sensitivity: 3_000_000 } as const;
 
-/** A setting, as seeds see it that had no part in choosing it. */
+/** A setting's performance on seeds that played no part in choosing it. */
 export interface Estimate {
 	/** With both epsilon and the noise multiplier. */
 	readonly setting: Setting;
@@ -89,7 +89,7 @@ const MIN_SCORE = -1;
 export function refusedSetting(refusal: string): AlthingError {
 	return new AlthingError(
 		"analysis.bad_sweep",
-		`Nodes would refuse a setting that this sweep needs; change its values. The reason: ${refusal}`,
+		`Nodes would refuse a setting that this sweep needs. Change the swept values. Reason: ${refusal}`,
 	);
 }
 
@@ -104,11 +104,14 @@ export function scoreOf(result: TrialResult, score: Score): number {
 	if (value !== undefined) return Math.max(MIN_SCORE, value);
 	throw new AlthingError(
 		"analysis.too_few_records",
-		`A trial has no ${score}: its test records all have the same label. Take more records, or another score.`,
+		`A trial has no ${score}, because its test records all have the same label. Use more records or another score.`,
 	);
 }
 
-/** Every setting on the same seeds, so that they differ by less chance. @returns [settings, seeds] */
+/**
+ * Runs every setting on the same seeds, which reduces the variance of their differences.
+ * @returns [settings, seeds]
+ */
 export async function onSeeds(
 	sweep: Sweep,
 	stage: string,
@@ -159,7 +162,7 @@ export function meanOf(values: readonly number[]): number {
 	return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-/** Of their scores, seed by seed: what a lucky split adds to both drops out. */
+/** Returns the paired difference of scores, which cancels the effect of each seed's split. */
 export function differenceOf(one: Estimate, other: Estimate): OverSeeds {
 	return overSeeds(one.scores.map((score, seed) => score - other.scores[seed]!));
 }

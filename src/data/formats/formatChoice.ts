@@ -22,7 +22,7 @@ export type FormatChoice =
 	| {
 			readonly kind: "chosen";
 			readonly format: number;
-			/** What the reading of ambiguous cells rests on, where the operator should check it. */
+			/** The basis for reading ambiguous cells, if the operator should check it. */
 			readonly basis?: "one record" | "other columns";
 	  }
 	| { readonly kind: "ambiguous" }

@@ -83,8 +83,9 @@ export interface FormatColumn {
 }
 
 /**
- * What is stated for each column, as far as it applies to the column's kind.
- * @throws AlthingError `data.bad_format` for a statement about a column that is not read, or is of another kind
+ * Returns the declared format of each column, as far as it applies to the column's kind.
+ * @throws AlthingError `data.bad_format` if a declaration names a column that is not read or is of another
+ *   kind
  */
 export function formatsByColumn(stated: StatedFormats, columns: readonly FormatColumn[]): ColumnFormat[] {
 	const names = columns.map(({ name }) => name);

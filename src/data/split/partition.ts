@@ -15,11 +15,11 @@ export interface SplitDataset {
 }
 
 /**
- * Whether a record is held out, by HMAC-SHA256 of the record.
- * @param key the site's secret partition key, 32 bytes; keep it for as long as the data set has a budget
- * @param heldOutFraction expected share held out, in [0, 1)
- * @param width features of a record
- * @returns a test of a record's features, which start at `offset`, and its label
+ * Builds the test for membership in the test set, by HMAC-SHA256 of the record.
+ * @param key the secret 32-byte split key, which must be kept as long as the dataset has a budget
+ * @param heldOutFraction the expected test fraction, in [0, 1)
+ * @param width the number of features
+ * @returns a predicate on a record's features (starting at `offset`) and label
  * @throws AlthingError `data.bad_split`
  */
 export function heldOutTest(

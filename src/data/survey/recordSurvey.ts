@@ -24,7 +24,7 @@ export interface ColumnSummary {
 	readonly outside: number;
 	/** Whether clamping makes differing values all equal. */
 	readonly flattened: boolean;
-	/** Where the first cells of each sort are: `lines 4, 9`. */
+	/** The locations of the first cells of each finding, such as `lines 4, 9`. */
 	readonly where?: Partial<Record<(typeof FINDINGS)[number], string>>;
 }
 
@@ -128,7 +128,7 @@ class RecordSurvey {
 		return this.#content;
 	}
 
-	/** @param names of the features in the source, where the description takes them by place */
+	/** @param names the source's feature names, for a positional schema */
 	async summary(names: readonly string[], linesOf: LineFinder | undefined): Promise<DataSummary> {
 		const { label } = this.#description;
 		const tallies = [...this.#features.map(({ tally }) => tally), ...(this.#label ? [this.#label] : [])];

@@ -92,7 +92,7 @@ interface Opened {
 	readonly client: pg.Client;
 	readonly socket: Socket;
 	readonly query: string;
-	/** Of the table, in its order. */
+	/** The table's columns, in order. */
 	readonly columns: readonly PostgresColumn[];
 	readonly wanted: SourceColumns;
 	readonly description: DatasetSchema;
