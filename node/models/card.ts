@@ -10,7 +10,7 @@ import type { Model } from "../../src/learning/model.ts";
 import { informative } from "../../src/techniques/training/evaluation/metricText.ts";
 import { modelOf } from "../../src/techniques/training/plan/plan.ts";
 import { tableOf } from "../../src/techniques/trees/job/table.ts";
-import { isTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
+import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import { cardMetrics, metricNotes } from "./cardMetrics.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import type { LoadedModel } from "./recordedModels.ts";

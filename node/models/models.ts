@@ -5,7 +5,7 @@
 
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
-import { isTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
+import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { FederationSignature } from "../api/federation/membership.ts";

@@ -19,7 +19,6 @@ import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import { contributionTimeContradiction } from "../../training/job/scheduleChoice.ts";
 
 export { TREE_KINDS } from "../../../learning/treeKinds.ts";
-export { isTreeJob } from "./treeKinds.ts";
 
 const MAX_BINS = 256;
 const MAX_PAIRS = 64;
