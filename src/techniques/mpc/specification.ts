@@ -37,8 +37,8 @@ export const privacySchema = z
 				.describe(
 					"distributed differential privacy: each computing party adds a secret share of the noise, so no party sees the exact result",
 				),
-			epsilon: z.number().min(0.01).max(100),
-			delta: z.number().positive().max(1e-2),
+			epsilon: z.number().min(0.01).max(100).describe("epsilon of the guarantee for the whole job"),
+			delta: z.number().positive().max(1e-2).describe("delta of the guarantee for the whole job"),
 		}),
 		exact,
 	])

@@ -19,7 +19,15 @@ import { MIN_RESOLVED, pairsOf, sumColumns } from "./columnSums.ts";
 import { gapsWarning, unfitColumns } from "./joinedColumns.ts";
 import { noisedMoment, openNoised, revealedMoments } from "./noisedMoments.ts";
 
-const schema = z.strictObject({ name: z.literal("correlation"), columns: measures.min(2), ...groupKeys });
+const schema = z.strictObject({
+	name: z.literal("correlation"),
+	columns: measures
+		.min(2)
+		.describe(
+			"columns to correlate, with public bounds. Joined columns are rounded to 1/131,072 of their bounds, and differentially private ones to 1/2048",
+		),
+	...groupKeys,
+});
 type Choice = z.infer<typeof schema>;
 
 const WORKING_BITS = 24;

@@ -40,7 +40,12 @@ const schema = z
 		),
 		...trainingKeys,
 		hidden: z.int().min(1).max(8).default(4).describe("number of hidden units"),
-		steps: z.int().min(1).max(500).default(100),
+		steps: z
+			.int()
+			.min(1)
+			.max(500)
+			.default(100)
+			.describe("number of training steps; if half of the rows are padding, twice as many are needed"),
 		batches: z
 			.int()
 			.min(1)
