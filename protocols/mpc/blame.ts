@@ -3,7 +3,10 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { End } from "./messages.ts";
 
-/** Errors whose places broke the protocol, whatever the corrupt parties did: rounds continue without them. */
+/**
+ * Errors that prove the named parties' guilt, regardless of what corrupt parties did. Rounds continue without
+ * them.
+ */
 const CERTAIN: readonly string[] = ["mpc.bad_input", "mpc.malformed"];
 /**
  * Errors that a cheater can pin on an honest party. Colluding parties can make an honest share the odd one out, and a
@@ -17,13 +20,13 @@ export interface Blame {
 	readonly faulty: readonly PeerId[];
 }
 
-/** @param error `places` among its facts are indices into `parties`; without them, this party failed on its own */
+/** @param error its `places` fact holds indices into `parties`; without it, this party failed on its own */
 export function blameFor(error: Error, parties: readonly PeerId[]): Blame {
 	const { code = "mpc.failed", facts = undefined } = error instanceof AlthingError ? error : {};
 	const places = facts?.places as readonly number[] | undefined;
 	if (places === undefined) return { end: { code, reason: error.message }, faulty: [] };
 	const named = places.map((place) => parties[place] as PeerId);
-	// The thread that holds the vectors knows places only.
+	// The worker thread knows parties only by index.
 	const numbers = `party ${places.map((place) => place + 1).join(", ")}`;
 	const reason = named.length === 0 ? error.message : error.message.replace(numbers, named.join(", "));
 	if (!SUSPECTED.includes(code) || named.length === 0)

@@ -8,48 +8,54 @@ export interface MpcOptions {
 	readonly self: PeerId;
 	readonly federationId: string;
 	readonly jobId: string;
-	/** Of everything that parties agree on, their circuits among it. */
+	/** The hash of everything that the parties agree on, including their circuits. */
 	readonly planHash: Uint8Array;
-	/** In the order of their places; this one among them. */
+	/** All parties in index order, including this one. */
 	readonly parties: readonly PeerId[];
-	/** So many of them, the first, compute; the others share their inputs with these. All by default. */
+	/** The number of leading parties that compute; all by default. The others only share inputs with them. */
 	readonly computing?: number | undefined;
 	/**
-	 * So many of those that compute may be corrupt. Outputs are then opened as soon as enough shares of them fit, whoever
-	 * keeps others back; absent where everybody's are needed.
+	 * The number of computing parties that may be corrupt. Outputs are opened as soon as enough consistent
+	 * shares arrive. If absent, all shares are required.
 	 */
 	readonly threshold?: number | undefined;
 	readonly stages: number;
-	/** Who learns the outputs. */
+	/** The parties that learn the outputs. */
 	readonly recipients: readonly PeerId[];
-	/** After it people are told whom the computation waits for. */
+	/** The time after which the job reports the parties that it is waiting for. */
 	readonly phaseTimeoutMs: number;
 	readonly random: RandomBytes;
 	/** The journal's records of this job, in order. */
 	readonly promises: readonly Uint8Array[];
-	/** What {@link bytesNeeded} names, by hash. */
+	/** The blobs listed by {@link bytesNeeded}, by hash. */
 	readonly stored: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Work for whoever holds the vectors. */
+/** A task for the worker thread that holds the vectors. */
 export type MpcTask =
-	/** @property kept hash of the state that the stage before left; undefined for the first */
+	/** @property kept hash of the previous stage's state; undefined for the first stage */
 	| {
 			readonly kind: "begin";
 			readonly stage: number;
 			readonly session: Uint8Array;
 			readonly kept: Uint8Array | undefined;
 	  }
-	/** @property received by place; the own message as it was */
+	/** @property received messages by party index, including this party's own */
 	| {
 			readonly kind: "turn";
 			readonly stage: number;
 			readonly session: Uint8Array;
 			readonly received: readonly Uint8Array[];
 	  }
-	/** The own shares of what a stage opens. @property state hash of what was stored */
+	/**
+	 * Produces this party's shares of a stage's outputs.
+	 * @property state hash of the stored state
+	 */
 	| { readonly kind: "disclose"; readonly stage: number; readonly state: Uint8Array }
-	/** @property received everybody's shares, by place; empty where none has come: an error `mpc.wrong_share` asks for it */
+	/**
+	 * @property received shares by party index, empty if missing. An `mpc.wrong_share` error requests more of
+	 *   them.
+	 */
 	| {
 			readonly kind: "open";
 			readonly stage: number;
@@ -57,17 +63,17 @@ export type MpcTask =
 			readonly received: readonly Uint8Array[];
 	  };
 
-/** The answer to a {@link MpcTask}; a failure is answered with an Error, whose facts may have `places` of cheaters. */
+/** The result of an {@link MpcTask}. A failure is an Error, whose `places` fact may list cheaters. */
 export type MpcTaskResult =
 	/**
-	 * What everybody is to get, by place.
-	 * @property isPreprocessing the party has not used its inputs in this attempt yet. Without it, a restart counts as
-	 *   one after inputs.
+	 * The next turn's messages, by recipient index.
+	 * @property isPreprocessing the party has not used its inputs in this attempt yet. If absent, a restart
+	 *   counts as one after inputs.
 	 */
 	| { readonly kind: "speak"; readonly messages: readonly Uint8Array[]; readonly isPreprocessing?: boolean }
-	/** Of a party that does not compute: what it is told comes in this turn. */
+	/** An input client waits for its masks, which arrive in this turn. */
 	| { readonly kind: "listen"; readonly turn: number }
-	/** Its inputs, to those who do; none where the stage wants nothing of it. */
+	/** An input client's masked inputs for the computing parties; empty if the stage needs none from it. */
 	| {
 			readonly kind: "shared";
 			readonly messages: readonly Uint8Array[];
@@ -78,24 +84,24 @@ export type MpcTaskResult =
 			/** The party's shares, to be stored. */
 			readonly state: Uint8Array;
 			readonly common: Uint8Array;
-			/** Of the ledger's; undefined where nothing was to be paid. */
+			/** The ledger attempt that was charged; undefined if there was no charge. */
 			readonly attempt: number | undefined;
-			/** Places of those who sent wrong shares, which made no difference. */
+			/** Indices of parties whose wrong shares were corrected. */
 			readonly liars?: readonly number[];
 	  }
 	| { readonly kind: "disclosed"; readonly messages: readonly Uint8Array[] }
 	| { readonly kind: "opened"; readonly result: Uint8Array };
 
-/** What a computation tells its surroundings. */
+/** An event that a computation reports to its node. */
 export type MpcOutput =
-	/** Everybody has stored the stage; it is over but for its outputs. */
+	/** All parties have stored the stage. Only its outputs remain to be opened. */
 	| {
 			readonly kind: "stage";
 			readonly stage: number;
 			readonly attempt: number | undefined;
 			readonly common: Uint8Array;
 	  }
-	/** This party learned what a stage opens. */
+	/** This party learned a stage's outputs. */
 	| { readonly kind: "opened"; readonly stage: number; readonly result: Uint8Array }
 	/** A party restarted, so the attempt is given up. @property isAfterInputs this party had shared its inputs in it */
 	| {
@@ -104,10 +110,13 @@ export type MpcOutput =
 			readonly because: PeerId;
 			readonly isAfterInputs: boolean;
 	  }
-	/** Nothing comes from these parties for longer than a turn should take. */
+	/** These parties have been silent for longer than the phase timeout. */
 	| { readonly kind: "waits"; readonly stage: number; readonly missing: readonly PeerId[] }
 	| { readonly kind: "continues" }
-	/** Nobody computes any more. @property by whoever ended it; its reason is its own word */
+	/**
+	 * The computation was aborted.
+	 * @property by the party that ended it; its reason is unverified
+	 */
 	| ({ readonly kind: "ended"; readonly by: PeerId } & End)
 	| { readonly kind: "done" };
 

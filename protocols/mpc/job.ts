@@ -16,9 +16,12 @@ import { RestartCount } from "./restarts.ts";
 import { EarlyTurns, Turns } from "./turns.ts";
 import { completes, opens, type StoredStage, standingIn, stores } from "./writeAhead.ts";
 
-/** How often what is missing is asked for again. */
+/** The interval between requests for missing messages. */
 const TICK_MS = 1000;
-/** Attempts at a stage that this party may lose to its own node, say for memory, before it gives up. */
+/**
+ * The number of attempts at a stage that may fail locally, for example for lack of memory, before this party
+ * gives up.
+ */
 const MAX_OWN_FAILURES = 3;
 
 export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOutput, PersistedStep> {
@@ -26,12 +29,12 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	/** By stage. */
 	readonly #complete: StoredStage[];
 	/**
-	 * Of the stage that is under way: the last attempt whose shares are on this party's disk. It counts as long as no
-	 * other is stored, even while one is tried because somebody has lost this one.
+	 * The last attempt at the current stage whose shares are on disk. It remains valid until another is stored,
+	 * even while the stage is retried for a party that lost it.
 	 */
 	#stored: StoredStage | undefined;
 	#triesAgain = false;
-	/** Of a party that does not compute, by session: the attempts at the stage that it has shared its inputs in. */
+	/** For an input client: the attempts at this stage in which it shared its inputs, by session. */
 	readonly #shared = new Map<string, StoredStage>();
 	#ownFailures = 0;
 	/** Attempts at the stage that this party has taken part in. */
@@ -39,23 +42,23 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	/** The nonces of those attempts, as `party/hex`. */
 	readonly #usedNonces = new Set<string>();
 	#restarts: RestartCount;
-	/** By party: what it has stored of the stage that is under way. */
+	/** Each party's latest `stored` message for the current stage. */
 	#storedBy = new Map<PeerId, MessageOf<"stored">>();
-	/** By party: its latest nonce for the stage that is under way, the own one included. */
+	/** Each party's latest nonce for the current stage, including this party's. */
 	#nonces = new Map<PeerId, Uint8Array>();
-	/** Somebody is in another attempt: this party may have missed that a third one began again. */
+	/** Whether a peer is in a different attempt. This party may have missed a third party's restart. */
 	#isApart = false;
 	#turns: Turns | undefined;
-	/** Of the attempt that was stored last: others may still need its last turn. */
+	/** The turns of the last stored attempt. Other parties may still need its final turn. */
 	#lastTurns: Turns | undefined;
 	readonly #early = new EarlyTurns();
 	/** By stage and party: shares of outputs. */
 	readonly #disclosed = new Map<number, Map<PeerId, Uint8Array>>();
-	/** By stage: with how many shares it was tried last to open its outputs. */
+	/** The number of shares in the last try at opening each stage's outputs. */
 	readonly #tried = new Map<number, number>();
 	/** Stages whose outputs are being opened. */
 	readonly #opening = new Set<number>();
-	/** By stage: the own shares of its outputs, by place. */
+	/** This party's output shares, by stage and recipient index. */
 	readonly #own = new Map<number, readonly Uint8Array[]>();
 	/** By stage: what this party learned. */
 	readonly #learned: Map<number, Uint8Array>;
@@ -63,7 +66,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	#isOver = false;
 	#isFinished = false;
 
-	/** @throws AlthingError `mpc.bad_record`, `mpc.lost_state` when what a record names is not stored */
+	/** @throws AlthingError `mpc.bad_record`; `mpc.lost_state` if a blob that a record refers to is missing */
 	constructor(options: MpcOptions) {
 		this.#options = options;
 		const standing = standingIn(options.promises);
@@ -75,20 +78,22 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		this.#learned = new Map([...opened].map(([stage, hash]) => [stage, this.#lookUp(hash)]));
 	}
 
-	/** The stage that is under way; equals `stages` when all are over. */
+	/** The current stage, or `stages` once all are complete. */
 	get round(): number {
 		return this.#complete.length;
 	}
 
-	/** All stages are over, this party has what it is to learn, and can tell the others. */
+	/**
+	 * Whether all stages are complete, this party has its outputs, and it can serve its shares to the others.
+	 */
 	get done(): boolean {
 		const { stages } = this.#options;
 		return this.round >= stages && !this.#lacksOutputs && (!this.#computes || this.#own.size === stages);
 	}
 
 	/**
-	 * Somebody may know outputs of it, since every party that computes may have stored a stage. This one is sure of the
-	 * contrary as long as it has not; who does not compute goes by the word of most of them.
+	 * Whether any party may know outputs, because all computing parties may have stored a stage. A computing
+	 * party can rule that out until it stores one itself. An input client follows the committee's majority.
 	 */
 	get mayBeOpened(): boolean {
 		if (this.#complete.length > 0) return true;
@@ -129,7 +134,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 			out.fault({ peer: from, code: "mpc.stranger", message: what, proof: false });
 			return out.effects();
 		}
-		// A claim to be in a stage that does not exist would be answered with questions without end.
+		// Otherwise a message about a nonexistent stage would cause an endless exchange of requests.
 		if (this.#isOver || ("stage" in message && message.stage >= this.#options.stages)) return {};
 		switch (message.kind) {
 			case "ready":
@@ -174,7 +179,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		const out = this.#collector();
 		const [kind, of] = workId.split("/");
 		if (this.#isOver) return {};
-		// An attempt that was given up in the meantime.
+		// The attempt was abandoned while the task ran.
 		if (
 			(kind === "begin" || kind === "turn") &&
 			(this.#turns === undefined || toHex(this.#turns.session) !== of)
@@ -206,7 +211,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		return out.effects();
 	}
 
-	/** Turns to the next stage, if there is one. */
+	/** Starts the next stage, if there is one. */
 	#proceed(out: Collector): void {
 		const { stages, self, random } = this.#options;
 		this.#triesAgain = false;
@@ -224,7 +229,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		this.#sayWhere(out, this.#others, true);
 	}
 
-	/** Tells what this party has stored of its stage, and which attempt it is in, or ready for. */
+	/** Announces what this party has stored of its stage, and which attempt it is in or ready for. */
 	#sayWhere(out: Collector, to: readonly PeerId[], asks: boolean): void {
 		const { self, planHash: plan, stages } = this.#options;
 		const stored = this.#stored ?? (this.round === stages ? this.#complete.at(-1) : undefined);
@@ -232,7 +237,8 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 			const { stage, session, common } = stored;
 			out.sendAll(to, { kind: "stored", stage, session, common, asks });
 		}
-		// Who lacks a nonce cannot take part in the attempt. After a restart the one of a stored attempt is forgotten.
+		// A peer needs this party's nonce to join the attempt. The nonce of a stored attempt is lost in a
+		// restart.
 		const isInStored = stored !== undefined && !this.#triesAgain;
 		if (this.round === stages || (isInStored && !this.#begun.has(toHex(stored.session)))) return;
 		const nonce = this.#nonces.get(self) as Uint8Array;
@@ -268,7 +274,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		if (hasRestarted && this.#usedNonces.has(`${from}/${toHex(nonce)}`)) return;
 		this.#nonces.set(from, nonce);
 		if (hasRestarted) this.#beginAgain(out, from);
-		// It neither has stored what this party has, nor is about to: that attempt cannot be completed.
+		// The peer has not stored this party's attempt. Unless it is about to, that attempt cannot complete.
 		else if (known === undefined && this.#stored !== undefined && !this.#hasStored(from, this.#stored)) {
 			const mayStillStore = session !== undefined && equalBytes(session, this.#stored.session);
 			// Only a party that has restarted itself lacks a nonce here, and it cannot know who else has.
@@ -286,7 +292,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		// Its inputs were written down, but lost in a crash before they were sent.
 		if (turns === undefined && stored !== undefined && equalBytes(stored.session, session))
 			this.#beginAgain(out, this.#options.self);
-		// A party that somebody else holds up shows that it is there, or it would be taken for the silent one.
+		// A party that is blocked by another one responds, so that it is not mistaken for the silent one.
 		else if (turns === undefined || turns.isHeldUpBefore(turn)) this.#sayWhere(out, [from], false);
 		else turns.repeat(out, from, turn);
 	}
@@ -331,7 +337,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		return claim !== undefined && equalBytes(claim.session, session);
 	}
 
-	/** Of a stage that is over. */
+	/** Repeats the `stored` message of a completed stage. */
 	#sayStored(out: Collector, to: PeerId, at: number): void {
 		const earlier = this.#complete[at];
 		if (earlier === undefined) return;
@@ -339,7 +345,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		out.send(to, { kind: "stored", stage, session, common, asks: false });
 	}
 
-	/** All parties are there: their nonces make this attempt one of its own. */
+	/** Starts an attempt once all nonces are known. Together they give it a unique session. */
 	#begin(out: Collector): void {
 		const { parties, self, federationId, jobId, planHash } = this.#options;
 		const nonces = parties.map((peer) => this.#nonces.get(peer));
@@ -354,7 +360,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 			stage,
 			...(nonces as Uint8Array[]),
 		);
-		// No session is begun twice: an attempt is given up only for a new nonce, and none comes back.
+		// Sessions never repeat: an attempt is abandoned only for a new nonce, and old nonces are ignored.
 		for (const [peer, nonce] of this.#nonces) this.#usedNonces.add(`${peer}/${toHex(nonce)}`);
 		this.#begun.add(toHex(session));
 		this.#turns = new Turns(session, self, { parties, computing: this.#computing.length }, this.#early);
@@ -377,7 +383,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		out.work(`turn/${toHex(session)}`, { kind: "turn", stage: this.round, session, received });
 	}
 
-	/** The shares are on the disk before anybody hears that they are. */
+	/** Persists the shares before announcing them. */
 	#store(out: Collector, result: Extract<MpcTaskResult, { kind: "computed" }>): void {
 		const { state, common, attempt, liars = [] } = result;
 		const { session } = this.#turns as Turns;
@@ -397,7 +403,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		this.#completeWhenAllStored(out);
 	}
 
-	/** This party has shared its inputs, which is on its disk before they leave; the others do the rest. */
+	/** An input client records that it shared its inputs, and then sends them. The committee does the rest. */
 	#conclude(out: Collector, { messages, attempt }: Extract<MpcTaskResult, { kind: "shared" }>): void {
 		const turns = this.#turns as Turns;
 		const paid = attempt === undefined ? {} : { attempt };
@@ -427,8 +433,8 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	}
 
 	/**
-	 * All parties have stored one attempt. Whoever gives it up later has not said so before, or lies; and nobody honest
-	 * stores another one after this: so no two attempts at a stage are ever opened.
+	 * Completes the stage once all parties have stored the same attempt. No honest party stores another attempt
+	 * afterward, so at most one attempt at a stage is ever opened.
 	 */
 	#completeWhenAllStored(out: Collector): void {
 		const claim = this.#computes ? undefined : this.#claimOfOthers;
@@ -466,9 +472,10 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	}
 
 	/**
-	 * One that tells outputs has heard of everybody that it has stored the attempt. Among more than may be corrupt is an
-	 * honest one: so nobody can keep the stage from being over for some by telling only the others.
-	 * @param storing what they have stored last is what this party has
+	 * Whether more than `threshold` parties have sent output shares. One of them is honest and has seen all
+	 * parties store the attempt. So a cheater cannot block some parties by withholding its `stored` message
+	 * from them.
+	 * @param storing the parties whose last stored attempt matches this party's
 	 */
 	#isOpenedBy(storing: readonly PeerId[]): boolean {
 		const { threshold = Number.POSITIVE_INFINITY } = this.#options;
@@ -476,7 +483,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		return storing.filter((peer) => disclosed?.has(peer)).length > threshold;
 	}
 
-	/** What those who compute say that they have stored: more of them than may be corrupt, where that is known. */
+	/** The attempt that more than `threshold` computing parties claim to have stored, if any. */
 	get #claimOfOthers(): MessageOf<"stored"> | undefined {
 		const { threshold = 0 } = this.#options;
 		const claims = this.#computing.flatMap((peer) => this.#storedBy.get(peer) ?? []);
@@ -486,8 +493,8 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	}
 
 	/**
-	 * For a party that does not compute: the attempt that those who do have stored. It may be another one than this
-	 * party's last, or one that it never heard of, since they wait for nobody who has no inputs in the stage.
+	 * For an input client: the attempt that the committee stored. It may be an earlier or unknown one, because
+	 * the committee does not wait for clients without inputs in the stage.
 	 */
 	#storedAs({ stage, session, common }: MessageOf<"stored">): StoredStage {
 		return this.#shared.get(toHex(session)) ?? { stage, session, common, state: sha256(new Uint8Array()) };
@@ -517,13 +524,13 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		this.#openWhenEnoughAreThere(out, stage);
 	}
 
-	/** Wrong shares are among those that have come, and others have not. */
+	/** Whether opening failed on wrong shares while more shares are outstanding. */
 	#mayOpenLater(stage: number, error: Error): boolean {
 		const isLie = error instanceof AlthingError && error.code === "mpc.wrong_share";
 		return isLie && (this.#tried.get(stage) as number) < this.#computing.length;
 	}
 
-	/** Anew with each share that comes, until those that fit are enough. */
+	/** Tries to open the outputs with each new share, until enough are consistent. */
 	#openWhenEnoughAreThere(out: Collector, stage: number): void {
 		const { self, recipients, threshold = Number.POSITIVE_INFINITY } = this.#options;
 		const own = this.#own.get(stage);
@@ -563,7 +570,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		this.#stop(out, end, faulty);
 	}
 
-	/** Nobody can continue without this party, so it sends everybody the reason. */
+	/** Aborts and sends the reason to all parties, since they cannot continue without this one. */
 	#stop(out: Collector, why: End, faulty: readonly PeerId[]): void {
 		const end = this.mayBeOpened ? { ...why, mayBeOpened: true } : why;
 		for (const peer of faulty) out.fault({ peer, code: end.code, message: end.reason, proof: false });
@@ -594,7 +601,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		}
 	}
 
-	/** Who has to say something before this party can go on. */
+	/** The parties whose messages this party is waiting for. */
 	get missing(): PeerId[] {
 		if (this.round >= this.#options.stages)
 			return this.#lacksOutputs
@@ -621,13 +628,13 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		return recipients.includes(self) && this.#learned.size < stages;
 	}
 
-	/** Who holds shares, in order. */
+	/** The computing parties, in order. */
 	get #computing(): readonly PeerId[] {
 		const { parties, computing = parties.length } = this.#options;
 		return parties.slice(0, computing);
 	}
 
-	/** Of these, all but this party. */
+	/** The computing parties other than this one. */
 	get #awaited(): readonly PeerId[] {
 		return this.#computing.filter((peer) => peer !== this.#options.self);
 	}

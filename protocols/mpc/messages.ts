@@ -4,24 +4,24 @@ import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
 
-/** What does not fit travels as the blob, which takes some round trips more. */
+/** Larger content is sent as a blob, which takes a few more round trips. */
 export const INLINE_BYTES = 512 * 1024;
 const MAX_MESSAGE_BYTES = INLINE_BYTES + 1024;
 const MAX_CODE_LENGTH = 100;
 const MAX_REASON_LENGTH = 1000;
 
 const stage = z.int().min(0).max(10_000);
-/** Of an attempt at a stage: 32 bytes that follow from a nonce of each party. */
+/** Identifies an attempt at a stage: a 32-byte hash over all parties' nonces. */
 const session = hashBytes;
-/** Wants to be told where the receiver is. */
+/** Whether the sender requests the receiver's status. */
 const asks = z.boolean();
 const peers = z.array(z.string().max(100)).max(256).readonly().optional();
 const content = bytesUpTo(INLINE_BYTES).optional();
 
 export const mpcMessageSchema = z.discriminatedUnion("kind", [
 	/**
-	 * The sender takes part in an attempt at the stage, or in a new one. `plan`: what it would compute, and who with;
-	 * `session`: the attempt that it is in.
+	 * The sender is in an attempt at the stage, or ready for one. `plan` hashes the computation and its
+	 * parties, and `session` identifies the sender's current attempt.
 	 */
 	z.strictObject({
 		kind: z.literal("ready"),
@@ -33,14 +33,16 @@ export const mpcMessageSchema = z.discriminatedUnion("kind", [
 	}),
 	/** A turn of the computation. */
 	z.strictObject({ kind: z.literal("turn"), session, turn: z.int().min(0).max(1_000_000), content }),
-	/** Asks for a turn that has not come. */
+	/** Requests a missing turn. */
 	z.strictObject({ kind: z.literal("want"), session, turn: z.int().min(0).max(1_000_000) }),
-	/** The sender has computed and checked the stage and written its shares down. `common`: hash of what all know. */
+	/**
+	 * The sender has computed and verified the stage, and stored its shares. `common` hashes the public state.
+	 */
 	z.strictObject({ kind: z.literal("stored"), stage, session, common: hashBytes, asks }),
 	/** Shares of the outputs of a stage that all have stored. */
 	z.strictObject({ kind: z.literal("outputs"), stage, content }),
 	z.strictObject({ kind: z.literal("want_outputs"), stage }),
-	/** The sender computes no more; what was opened before stays what it is. */
+	/** The sender has stopped computing. Outputs that were already opened remain valid. */
 	z.strictObject({
 		kind: z.literal("end"),
 		code: z.string().max(MAX_CODE_LENGTH),
@@ -60,7 +62,7 @@ export function encodeMpcMessage(message: MpcMessage): Uint8Array {
 	return encodeCanonical(message as never);
 }
 
-/** @throws AlthingError `mpc.malformed` when the bytes are no message of this protocol. */
+/** @throws AlthingError `mpc.malformed` if the bytes are not a message of this protocol */
 export function decodeMpcMessage(encoded: Uint8Array): MpcMessage {
 	return decodeMessageOf("mpc", mpcMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }
@@ -97,7 +99,7 @@ export function endMessage({
 	};
 }
 
-/** In the message where there is room, beside it otherwise. */
+/** Puts the content in the message if it fits, and in a blob otherwise. */
 export function carrying<Message extends { readonly content?: Uint8Array | undefined }>(
 	message: Omit<Message, "content">,
 	content: Uint8Array,

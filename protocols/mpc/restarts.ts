@@ -19,7 +19,7 @@ export class RestartCount {
 	readonly #restarts: Restart[];
 	#hasShared: boolean;
 
-	/** @param standing what the journal holds of the stage */
+	/** @param standing the stage's state according to the journal */
 	constructor(stage: number, standing?: Pick<Standing, "restarts" | "hasShared">) {
 		this.#stage = stage;
 		this.#restarts = [...(standing?.restarts ?? [])];

@@ -7,7 +7,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Collector } from "./contract.ts";
 import { carrying, type MessageOf } from "./messages.ts";
 
-/** Messages of attempts that have not begun here: those of one turn, from each party. */
+/** Buffers one message per party for attempts that have not started here. */
 export class EarlyTurns {
 	readonly #waiting = new Map<
 		PeerId,
@@ -30,18 +30,18 @@ export class Turns {
 	readonly session: Uint8Array;
 	readonly #self: PeerId;
 	readonly #parties: readonly PeerId[];
-	/** Places before it compute, and speak in every turn. */
+	/** The number of leading parties that compute. They send a message in every turn. */
 	readonly #computing: number;
 	readonly #early: EarlyTurns;
-	/** The turn that is under way; -1 before the first. */
+	/** The current turn, or -1 before the first. */
 	#turn = -1;
-	/** What this party said in the turn, and in the one before, which others may still need. */
+	/** This party's messages in the current and previous turn, which others may still request. */
 	#said: readonly Uint8Array[] = [];
 	#saidBefore: readonly Uint8Array[] = [];
 	#heard = new Map<PeerId, Uint8Array>();
-	/** Of the next turn: others may be one ahead. */
+	/** Messages of the next turn, since other parties may be one turn ahead. */
 	#heardNext = new Map<PeerId, Uint8Array>();
-	/** Everybody's words of this turn have been handed out. */
+	/** Whether this turn's messages have been taken. */
 	#isOver = true;
 
 	constructor(
@@ -58,9 +58,9 @@ export class Turns {
 	}
 
 	/**
-	 * Speaks in the next turn, or a later one.
-	 * @param messages by place; behind the parties that compute, one for who has a part in this turn: it gets what is not
-	 *   empty, and is waited for where it is
+	 * Sends the messages of the next turn, or of a later one.
+	 * @param messages by party index. An input client has an entry only if it takes part in the turn: a
+	 *   nonempty one is sent to it, and an empty one means that its message is awaited.
 	 */
 	speak(out: Collector, messages: readonly Uint8Array[], turn = this.#turn + 1): void {
 		const isNext = turn === this.#turn + 1;
@@ -75,14 +75,14 @@ export class Turns {
 		}
 	}
 
-	/** The last word of who does not compute: nobody answers. */
+	/** Sends an input client's final message, which gets no reply. */
 	conclude(out: Collector, messages: readonly Uint8Array[]): void {
 		this.speak(out, messages);
 		this.#isOver = true;
 	}
 
 	hear(from: PeerId, { turn }: MessageOf<"turn">, content: Uint8Array): void {
-		// The first word counts; whoever is told two things finds out by what it opens.
+		// The first message counts. Equivocation is detected by the later openings.
 		const heard = turn === this.#turn ? this.#heard : turn === this.#turn + 1 ? this.#heardNext : undefined;
 		if (heard !== undefined && !heard.has(from)) heard.set(from, content);
 	}
@@ -97,7 +97,7 @@ export class Turns {
 		else if (turn === this.#turn - 1) this.#send(out, to, turn, this.#saidBefore);
 	}
 
-	/** Asks those for the turn who have not said anything in it. */
+	/** Requests the current turn from the parties that have not sent it. */
 	ask(out: Collector): void {
 		out.sendAll(this.missing, { kind: "want", session: this.session, turn: this.#turn });
 	}
@@ -106,7 +106,7 @@ export class Turns {
 		return this.#isOver ? [] : this.#others.filter((peer) => this.#isAwaited(peer) && !this.#heard.has(peer));
 	}
 
-	/** Everybody's messages by place, once all have spoken; handed out once. */
+	/** Returns all messages by party index once they have arrived, and only once. */
 	take(): readonly Uint8Array[] | undefined {
 		if (this.#isOver || this.missing.length > 0) return undefined;
 		this.#isOver = true;

@@ -16,17 +16,17 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("shared"), stage }),
 	/** The current attempt was given up because a party restarted. */
 	z.strictObject({ kind: z.literal("restarted"), stage, by: z.string(), isAfterInputs: z.boolean() }),
-	/** The shares of an attempt. The last one of a stage counts: an earlier one is given up for ever. */
+	/** The shares of an attempt. Only the last one of a stage is valid. */
 	z.strictObject({
 		kind: z.literal("stored"),
 		stage,
 		session: hashBytes,
 		common: hashBytes,
-		/** Of the ledger's: the charge that paid for this party's inputs; absent where they cost nothing. */
+		/** The ledger attempt that paid for this party's inputs; absent if there was no charge. */
 		attempt: z.int().min(0).optional(),
 		state: hashBytes,
 	}),
-	/** Everybody has stored that attempt: its outputs may be opened, and no other's ever are. */
+	/** All parties have stored the attempt. Its outputs may be opened, and those of no other attempt. */
 	z.strictObject({ kind: z.literal("complete"), stage }),
 	/** What this party learned from a stage. */
 	z.strictObject({ kind: z.literal("opened"), stage, result: hashBytes }),
@@ -75,19 +75,19 @@ function badRecord(): AlthingError {
 	return new AlthingError("mpc.bad_record", "a journal record of an MPC computation cannot be read");
 }
 
-/** Where the records leave a party. */
+/** A party's state according to its journal. */
 export interface Standing {
-	/** By stage, from the first on: those that are complete. */
+	/** The completed stages, in order. */
 	readonly complete: readonly StoredStage[];
-	/** Of the stage after them, if its shares are written down. */
+	/** The last stored attempt at the current stage, if any. */
 	readonly stored: StoredStage | undefined;
-	/** Of that stage: every attempt that was ever written down, in order. */
+	/** All stored attempts at the current stage, in order. */
 	readonly attempts: readonly StoredStage[];
 	/** The attempts at that stage that were given up, in order. */
 	readonly restarts: readonly Restart[];
 	/** Whether inputs have left in an attempt at that stage that has not been given up. */
 	readonly hasShared: boolean;
-	/** By stage: hash of what was learned. */
+	/** The hash of each stage's opened result. */
 	readonly opened: ReadonlyMap<number, Uint8Array>;
 }
 
@@ -127,7 +127,7 @@ function inOrder(promises: readonly MpcPromise[]): MpcPromise[] {
 	return ordered;
 }
 
-/** Stages of one job that are complete, from journal records that come one by one. */
+/** Detects a job's completed stages in a stream of journal records. */
 export class CompleteStages {
 	#stored: StoredStage | undefined;
 	#last: MpcPromise | undefined;
@@ -142,7 +142,7 @@ export class CompleteStages {
 	}
 }
 
-/** Hashes, in hex, of the bytes that a restart needs beside the records: what was learned. */
+/** Returns the hex hashes of the blobs that a restart needs: the opened results. */
 export function bytesNeeded(records: readonly Uint8Array[]): string[] {
 	return [...standingIn(records).opened.values()].map(toHex);
 }

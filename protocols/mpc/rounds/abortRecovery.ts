@@ -38,34 +38,36 @@ export interface AbortRecoveryOptions {
 	readonly self: SigningKey;
 	readonly federationId: string;
 	readonly jobId: string;
-	/** Computations of the job that failed before. */
+	/** The number of earlier failed computations in this job. */
 	readonly trial: number;
 	readonly round: number;
-	/** Those that take part, sorted. */
+	/** The participants, sorted. */
 	readonly members: readonly PeerId[];
 	readonly corruption: number;
 	/** The members that compute: all of them, or a committee. */
 	readonly computing: readonly PeerId[];
-	/** Of those that compute: more of them say nothing wrong together. */
+	/** The number of computing parties that may be corrupt. A claim by more parties than this is true. */
 	readonly threshold: number;
 	/** Whether the round may begin again with the same parties. */
 	readonly mayRepeat: boolean;
 	readonly isEnoughWithout: (gone: Gone) => boolean;
 	/**
-	 * Whether somebody may know what came of it. Then it never begins again: the same inputs beside others, or without some,
-	 * would tell about single ones.
+	 * Whether any party may know the round's result. If so, the round is never repeated, because two results
+	 * over overlapping inputs would reveal individual inputs.
 	 */
 	readonly mayBeOpened: () => boolean;
-	/** What is on the disk of this decision. */
+	/** The write-ahead records of this decision. */
 	readonly kept: readonly Kept[];
-	/** When this party heard that somebody stopped. */
+	/** The time at which this party learned that a party had stopped. */
 	readonly sinceMs: number;
 }
 
-/** Of an {@link End}: the sender has stored shares of outputs, and will not have the round begin again. */
+/** An {@link End} code: the sender has stored output shares and refuses to repeat the round. */
 export const MAY_BE_OPENED = "mpc.may_be_opened";
 
-/** Another party may still find out what was wrong: then this one does not just stop. */
+/**
+ * The time that a party keeps computing after another has stopped, so that it can detect the fault itself.
+ */
 const GRACE_MS = 2000;
 const PATIENCE_MS = 3000;
 const PAUSE_MS = 1000;
@@ -78,11 +80,11 @@ export class AbortRecovery {
 		pauseMs: PAUSE_MS,
 		isOver: (elapsedMs, factor) => elapsedMs > PATIENCE_MS * factor,
 	});
-	/** By hex of what is voted on. */
+	/** Outcomes by their consensus value, in hex. */
 	readonly #outcomes = new Map<string, Outcome>();
-	/** By party, why it stopped: its own word. */
+	/** Each party's own, unverified reason for stopping. */
 	readonly #ends = new Map<PeerId, End>();
-	/** Those of them that are in the round before, and may have been kept from its result. */
+	/** The stopped parties that are still in the previous round, and may have been denied its result. */
 	readonly #behind = new Set<PeerId>();
 	/** The computing parties that say that they stopped before they stored any shares of the round. */
 	readonly #stoppedInTime = new Set<PeerId>();
@@ -111,7 +113,7 @@ export class AbortRecovery {
 		);
 	}
 
-	/** This party computes no more. */
+	/** Whether this party has stopped computing. */
 	get hasStopped(): boolean {
 		return this.#ends.has(this.#options.self.peer);
 	}
@@ -121,12 +123,12 @@ export class AbortRecovery {
 		return this.#ends.get(this.#options.self.peer);
 	}
 
-	/** Those who are out for good, by their own word, and why. */
+	/** The parties that announced that they are leaving the job, with their reasons. */
 	get left(): ReadonlyMap<PeerId, End> {
 		return new Map([...this.#ends].filter(([, { cheaters }]) => cheaters === undefined));
 	}
 
-	/** What people are told: the reason of whoever found something out. */
+	/** The reason to show to users, preferably from a party that detected the fault. */
 	get reason(): Pick<End, "code" | "reason"> & { readonly by: PeerId } {
 		const ends = [...this.#ends].map(([by, end]) => ({ ...end, by }));
 		const named = ends.filter(
@@ -137,7 +139,7 @@ export class AbortRecovery {
 		return found ?? { by: this.#options.self.peer, code: "mpc.failed", reason: "the computation failed" };
 	}
 
-	/** Whether a party that has found out nothing should stop as well. */
+	/** Whether a party that has detected nothing should stop too. */
 	isGraceOver(nowMs: number): boolean {
 		return nowMs - this.#options.sinceMs > GRACE_MS;
 	}
@@ -153,13 +155,16 @@ export class AbortRecovery {
 		return [...this.left.keys()].some(isIndispensable) || nowMs - sinceMs > UNDECIDED_MS;
 	}
 
-	/** A party has stopped, and says why. @param isBehind in the round before: it may have been kept from its result */
+	/**
+	 * Records that a party has stopped.
+	 * @param isBehind it is in the previous round, and may have been denied that round's result
+	 */
 	hear(from: PeerId, end: End, isBehind: boolean, out: DecisionSink): void {
 		if (isBehind) this.#behind.add(from);
 		else this.#behind.delete(from);
 		if (this.#options.computing.includes(from) && end.cheaters !== undefined && !saysOpened(end))
 			this.#stoppedInTime.add(from);
-		// Who stopped may leave later.
+		// A party that has stopped may later leave.
 		if (!this.#ends.has(from) || end.cheaters === undefined) this.#ends.set(from, end);
 		this.#decision.reconsider(out);
 	}
@@ -168,20 +173,23 @@ export class AbortRecovery {
 		this.#decision.receive(from, message, out);
 	}
 
-	/** To be called about four times a second. */
+	/** Call this about four times per second. */
 	tick(nowMs: number, out: DecisionSink): void {
 		if (!this.hasStopped) return;
 		this.#decision.reconsider(out);
 		this.#pace.tick(this.#decision, out, nowMs);
 	}
 
-	/** Undefined until it is decided; "unknown" for what others decided of the next round, while this party is in this one. */
+	/**
+	 * The decided outcome, or undefined. It is "unknown" if the others decided on the next round while this
+	 * party is still in this one.
+	 */
 	get outcome(): Outcome | "unknown" | undefined {
 		const { value } = this.#decision;
 		return value && (this.#outcomes.get(toHex(value)) ?? "unknown");
 	}
 
-	/** For who has not heard of the decision. */
+	/** Sends the decision's certificate to parties that missed it. */
 	tell(to: readonly PeerId[], out: DecisionSink): void {
 		const { certificate, iteration } = this.#decision;
 		if (certificate === undefined) return;
@@ -190,18 +198,19 @@ export class AbortRecovery {
 
 	#valueOf(outcome: Outcome): Uint8Array {
 		const { round } = this.#options;
-		// Some may have gone on to the next round while others lack what this one opened: all can agree to the end.
+		// Some parties may be in the next round while others lack this one's result. All of them must be able to
+		// agree on the end.
 		if (outcome.kind === "end") return hashFields("althing/mpc-aftermath/1", "end");
 		const gone = outcome.kind === "without" ? [outcome.gone.peer, outcome.gone.why] : [];
 		return hashFields("althing/mpc-aftermath/1", round, outcome.kind, ...gone);
 	}
 
-	/** Who certainly broke the protocol, in order. */
+	/** The parties that certainly broke the protocol, in order. */
 	get #cheaters(): PeerId[] {
 		return this.#named("cheaters");
 	}
 
-	/** By this party, or by more than may be corrupt; in order. */
+	/** The parties named by this party or by more than `threshold` parties, in order. */
 	#named(as: "cheaters" | "restarting" | "silent"): PeerId[] {
 		const { members, threshold } = this.#options;
 		return members.filter((peer) => {
@@ -210,7 +219,10 @@ export class AbortRecovery {
 		});
 	}
 
-	/** Those would never agree to anything but the end. */
+	/**
+	 * Whether a party that is not a known cheater says that the result may be known. It will only agree to end
+	 * the job.
+	 */
 	get #isOpenedForOthers(): boolean {
 		const cheaters = this.#cheaters;
 		return [...this.#ends].some(([peer, end]) => saysOpened(end) && !cheaters.includes(peer));
@@ -256,7 +268,7 @@ export class AbortRecovery {
 		switch (outcome.kind) {
 			case "without":
 				return this.#possible.some(({ peer, why }) => peer === outcome.gone.peer && why === outcome.gone.why);
-			// Others may not have heard that somebody left, and cannot vote for that.
+			// Other parties may not know that a participant left, and cannot vote to exclude it.
 			case "again":
 				return mayRepeat && this.#cheaters.length === 0;
 			case "end":

@@ -10,41 +10,43 @@ export interface MpcRoundsOptions
 	extends Pick<MpcOptions, "federationId" | "jobId" | "phaseTimeoutMs" | "random"> {
 	readonly self: SigningKey;
 	readonly participants: readonly PeerId[];
-	/** Of them, as the charter has it. */
+	/** The number of corrupt participants that the charter assumes. */
 	readonly corruption: number;
-	/** How the job goes on without some of them; undefined where too few are left. */
+	/** Returns the setting without the excluded participants, or undefined if too few remain. */
 	readonly settingWithout: (gone: readonly Gone[]) => RoundSetting | undefined;
 	readonly rounds: number;
-	/** Before the first round: the same for all. */
+	/** The global state before the first round. */
 	readonly initialState: Uint8Array;
 	/** The journal's records of this job, in order. */
 	readonly promises: readonly Uint8Array[];
-	/** What `roundBytesNeeded` names, by hash. */
+	/** The blobs listed by `roundBytesNeeded`, by hash. */
 	readonly stored: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Who computes rounds, and what. */
+/** The parties and the plan of a job's rounds. */
 export interface RoundSetting {
 	/**
-	 * Participants by their places in a round, those that compute first.
-	 * @param from hash of the state that the round starts from
-	 * @param trial computations that failed before: each has another order
+	 * Returns the participants of a round in index order, computing parties first.
+	 * @param from hash of the round's starting state
+	 * @param trial number of earlier failed computations; each trial has a different order
 	 */
 	readonly placesIn: (round: number, from: Uint8Array, trial: number) => readonly PeerId[];
-	/** So many of them compute. */
+	/** The number of computing parties. */
 	readonly computing: number;
-	/** Corrupt ones among these that can do nothing together. */
+	/** The number of computing parties that may be corrupt. */
 	readonly threshold: number;
-	/** Computations of a round, one after another. */
+	/** The number of sequential stages in a round. */
 	readonly stages: number;
-	/** Of everything that parties agree on beyond the state that a round starts from. */
+	/** The hash of everything that the parties agree on, apart from a round's starting state. */
 	readonly planHash: Uint8Array;
 }
 
 export type RoundTask =
 	/**
-	 * Of whoever holds the vectors.
-	 * @property state that the round starts from @property place own one in the round @property gone who takes no part any more
+	 * A task for the worker thread that holds the vectors.
+	 * @property state the round's starting state
+	 * @property place this party's index in the round
+	 * @property gone the excluded participants
 	 */
 	| {
 			readonly kind: "compute";
@@ -54,7 +56,10 @@ export type RoundTask =
 			readonly place: number;
 			readonly task: MpcTask;
 	  }
-	/** The next common state. @property opened by the round's computations, in order */
+	/**
+	 * Derives the next global state.
+	 * @property opened the outputs of the round's stages, in order
+	 */
 	| {
 			readonly kind: "apply";
 			readonly round: number;
@@ -71,10 +76,10 @@ export type RoundTaskResult =
 			readonly metrics: Readonly<Record<string, number>>;
 	  };
 
-/** A round that is over for this party. */
+/** A round that this party has completed. */
 export interface AppliedRound {
 	readonly round: number;
-	/** Of the ledger's: the charge that paid for this party's part. */
+	/** The ledger attempt that paid for this party's contribution. */
 	readonly attempt: number;
 	/** SHA-256 of the state after it. */
 	readonly state: Uint8Array;
@@ -82,16 +87,19 @@ export interface AppliedRound {
 }
 
 export type RoundOutput =
-	/** What a computation of the round opened to all. */
+	/** The outputs of one stage, which all participants learn. */
 	| {
 			readonly kind: "opened";
 			readonly round: number;
 			readonly stage: number;
 			readonly result: Uint8Array;
 	  }
-	/** @property gone who took no part in it */
+	/** @property gone the participants that were excluded from the round */
 	| { readonly kind: "round"; readonly applied: AppliedRound; readonly gone: readonly Gone[] }
-	/** Its computation failed, and it begins again. @property gone with whom it goes on no more, if anybody */
+	/**
+	 * The round's computation failed and is repeated.
+	 * @property gone the participant that was excluded, if any
+	 */
 	| { readonly kind: "failed"; readonly round: number; readonly gone: Gone | undefined }
 	/** A party restarted, so the attempt is given up. @property isAfterInputs this party had shared its inputs in it */
 	| {
@@ -102,9 +110,12 @@ export type RoundOutput =
 	  }
 	| { readonly kind: "waits"; readonly missing: readonly PeerId[] }
 	| { readonly kind: "continues" }
-	/** Nothing stored under these hashes (hex) is needed any more. */
+	/** The blobs with these hashes (hex) can be deleted. */
 	| { readonly kind: "obsolete"; readonly blobs: readonly string[] }
-	/** Nobody goes on. @property by whoever ended it; its reason is its own word */
+	/**
+	 * The job was aborted.
+	 * @property by the party that ended it; its reason is unverified
+	 */
 	| { readonly kind: "ended"; readonly by: PeerId; readonly code: string; readonly reason: string }
 	| { readonly kind: "done" };
 

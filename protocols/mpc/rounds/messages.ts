@@ -7,7 +7,7 @@ import { decodeMpcMessage, encodeMpcMessage, INLINE_BYTES, type MpcMessage } fro
 
 const MAX_MESSAGE_BYTES = INLINE_BYTES + 2048;
 
-/** Computations of the job that had failed before. */
+/** The number of earlier failed computations in this job. */
 const trial = z.int().min(0).max(1_000_000).default(0);
 
 const roundMessageSchema = z.union([
@@ -30,7 +30,7 @@ export function encodeRoundMessage(sent: RoundMessage): Uint8Array {
 	);
 }
 
-/** @throws AlthingError `mpc.malformed` when the bytes are no message of this protocol. */
+/** @throws AlthingError `mpc.malformed` if the bytes are not a message of this protocol */
 export function decodeRoundMessage(encoded: Uint8Array): RoundMessage {
 	const received = decodeMessageOf("mpc", roundMessageSchema, encoded, MAX_MESSAGE_BYTES);
 	return "decision" in received ? received : { ...received, message: decodeMpcMessage(received.message) };

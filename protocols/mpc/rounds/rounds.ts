@@ -46,15 +46,15 @@ interface Computation extends Trial {
 	readonly job: MpcJob;
 	readonly place: number;
 	readonly parties: readonly PeerId[];
-	/** Hashes, in hex, of what it has stored. */
+	/** Hex hashes of the blobs that it has stored. */
 	readonly blobs: string[];
-	/** Of the ledger's. */
+	/** The ledger attempt that paid for it. */
 	attempt: number;
 }
 
 const TIMERS = ["tick", "patience"];
 const SILENCE = "silence";
-/** Who says nothing for so long is left behind, if enough others are there. */
+/** A party that is silent for this long is excluded, if enough others remain. */
 const SILENCE_MS = 3_600_000;
 const AFTERMATH = "aftermath";
 const AFTERMATH_TICK_MS = 250;
@@ -66,7 +66,7 @@ const LACKS_RESULT = {
 	code: "mpc.left_behind",
 	reason: "the others continued from a result for which this organization did not receive all shares",
 };
-/** Of a round that fails without anybody to blame. */
+/** The maximum number of repetitions of a round that fails without a party to blame. */
 const MAX_REPEATS = 3;
 
 export class MpcRounds
@@ -77,20 +77,20 @@ export class MpcRounds
 	#state: Uint8Array;
 	/** Undefined when all rounds are over. */
 	#current: Computation | undefined;
-	/** Of the round before. */
+	/** The previous round's computation. */
 	#previous: Computation | undefined;
-	/** By trial: of the present one, once somebody has stopped, and of earlier ones, for who has not heard of them. */
+	/** Abort recoveries by trial. Earlier ones are kept for parties that missed their decision. */
 	readonly #aftermaths = new Map<number, AbortRecovery>();
-	/** By trial: what is on the disk of the decision on it. */
+	/** The write-ahead records of each trial's decision. */
 	readonly #decisions = new Map<number, Kept[]>();
-	/** This party has waited for somebody since. */
+	/** The time at which this party began to wait for another. */
 	#waitingSinceMs: number | undefined;
 	/** By party: when its latest message came. */
 	readonly #heardAtMs = new Map<PeerId, number>();
-	/** Before it has started nothing is taken: everybody asks for what is missing. */
+	/** Messages are ignored before the start. Their senders repeat them on request. */
 	#isUnderWay = false;
 
-	/** @throws AlthingError `mpc.bad_record`, `mpc.lost_state` when what a record names is not stored */
+	/** @throws AlthingError `mpc.bad_record`; `mpc.lost_state` if a blob that a record refers to is missing */
 	constructor(options: MpcRoundsOptions) {
 		this.#options = options;
 		const { applied, written, decision } = roundsIn(options.promises);
@@ -98,7 +98,7 @@ export class MpcRounds
 		const initial = sha256(options.initialState);
 		this.#last = last;
 		this.#state = last === undefined ? options.initialState : this.#lookUp(last.state);
-		// Once all have gone on from it, its shares are gone.
+		// The previous round's shares are deleted once all parties have moved on.
 		if (last !== undefined && standingIn(written(this.round).records).complete.length === 0)
 			this.#previous = this.#computation(last.round, before?.state ?? initial, written(last.round));
 		if (this.round < options.rounds)
@@ -107,7 +107,7 @@ export class MpcRounds
 		this.#decisions.set(trial, [...decision(trial)]);
 	}
 
-	/** The round that is under way; so many are over. */
+	/** The current round, which equals the number of completed rounds. */
 	get round(): number {
 		return this.#last === undefined ? 0 : this.#last.round + 1;
 	}
@@ -125,12 +125,12 @@ export class MpcRounds
 		return this.#last;
 	}
 
-	/** After the last round. */
+	/** The global state after the last completed round. */
 	get state(): Uint8Array {
 		return this.#state;
 	}
 
-	/** By stage: what the round that is under way has opened so far. */
+	/** The outputs of the current round so far, by stage. */
 	get opened(): ReadonlyMap<number, Uint8Array> {
 		return this.#current?.job.learned ?? new Map();
 	}
@@ -169,7 +169,7 @@ export class MpcRounds
 			return out.effects();
 		}
 		if (current?.round === round && trial < current.trial) {
-			// It has not heard of what was decided.
+			// The sender has missed the decision.
 			aftermath?.tell([from], this.#sink(out, trial));
 			return out.effects();
 		}
@@ -177,14 +177,14 @@ export class MpcRounds
 		if (current?.trial === trial && own !== undefined && message.kind !== "want_outputs") {
 			const asks =
 				message.kind === "ready" || message.kind === "want" || (message.kind === "stored" && message.asks);
-			// After a restart it would wait for words that do not come.
+			// After a restart, the sender would wait for messages that never come.
 			if (asks && round === current.round) this.#say(out, current, [from], own);
-			// It has what this party lacks, and would wait for it in the next round.
+			// The sender has the result that this party lacks, and would wait for this party in the next round.
 			else if (asks && round > current.round)
 				this.#say(out, current, [from], { ...own, code: MAY_BE_OPENED });
 			if (round >= current.round) return out.effects();
 		}
-		// Who is ahead is asked again once this party has caught up.
+		// A peer that is ahead is asked again once this party has caught up.
 		return this.#each(nowMs, (job) => job.receive(from, message, nowMs, blob), { round, trial });
 	}
 
@@ -211,7 +211,7 @@ export class MpcRounds
 	completed(workId: string, result: RoundTaskResult | Error, nowMs: number): RoundStep {
 		const [name, id] = split(workId);
 		const of = computationOf(name);
-		// Whoever has stopped may agree that the round begins again: it must not store shares of this one after that.
+		// A stopped party may vote to repeat the round, so it must not store shares of this trial afterward.
 		const isPresent = of.round === this.#current?.round && of.trial === this.#current.trial;
 		const aftermath = isPresent ? this.#aftermaths.get(of.trial) : undefined;
 		if (id !== "apply" && aftermath?.hasStopped === true) return {};
@@ -237,7 +237,7 @@ export class MpcRounds
 		this.#last = applied;
 		this.#state = state;
 		this.#previous = this.#current;
-		// Who stopped may have gone on as well; who did not says so again when it is asked.
+		// A stopped party may have moved on too. If not, it repeats its reason when asked.
 		const aftermath = this.#aftermaths.get(trial);
 		this.#aftermaths.delete(trial);
 		this.#current = this.done
@@ -254,7 +254,7 @@ export class MpcRounds
 		this.#decideOn(out, current, nowMs);
 	}
 
-	/** A step of the computations that are there, or of one. */
+	/** Applies a step to the previous and current computations, or only to the given one. */
 	#each(
 		nowMs: number,
 		step: (job: MpcJob) => Step,
@@ -271,7 +271,7 @@ export class MpcRounds
 		return out.effects();
 	}
 
-	/** What a computation asks for, as its round's. */
+	/** Wraps a computation's effects as effects of its round. */
 	#take(
 		out: RoundCollector,
 		of: Computation,
@@ -314,7 +314,7 @@ export class MpcRounds
 				this.#waitNoMore(out);
 				return;
 			case "ended":
-				// The others hear that this party leaves, and may go on without it.
+				// The others learn that this party is leaving, and may continue without it.
 				if (output.cheaters === undefined) this.#stop(out, output);
 				else this.#hearEnd(out, of, output.by, output, nowMs);
 				return;
@@ -327,7 +327,7 @@ export class MpcRounds
 		}
 	}
 
-	/** Everybody has shared something that follows from the last round: nobody asks about it any more. */
+	/** All parties have shared inputs that depend on the previous round, so none will request it again. */
 	#forgetPrevious(out: RoundCollector): void {
 		const previous = this.#previous;
 		this.#previous = undefined;
@@ -339,14 +339,17 @@ export class MpcRounds
 		if (computation.blobs.length > 0) out.output({ kind: "obsolete", blobs: computation.blobs });
 	}
 
-	// --- what becomes of a computation that failed ---------------------------------------------
+	// Recovery from a failed computation.
 
-	/** What a decision may be about: when all rounds are over the last one, in which others may still be. */
+	/**
+	 * The computation that a decision can concern. After the final round it is the last one, which others may
+	 * still be in.
+	 */
 	get #latest(): Computation | undefined {
 		return this.#current ?? this.#previous;
 	}
 
-	/** Whether somebody's end has to do with where this party is. */
+	/** Whether a peer's `end` message concerns this party's current computation. */
 	#concerns(
 		latest: Computation,
 		from: PeerId,
@@ -356,30 +359,33 @@ export class MpcRounds
 		if (trial === latest.trial && round === this.round - 1 && message.code === MAY_BE_OPENED) return true;
 		if (this.#current === undefined) return false;
 		const isHere = trial === latest.trial && round === latest.round;
-		// Who leaves is gone from whatever comes later.
+		// A party that leaves is absent from all later computations.
 		return isHere || (message.cheaters === undefined && trial <= latest.trial && round <= latest.round);
 	}
 
-	/** Whether those who may be corrupt can keep a round's result from others: not among more than three times as many. */
+	/**
+	 * Whether corrupt parties can withhold a round's result, which requires at most 3 `threshold` computing
+	 * parties.
+	 */
 	#mayKeepResult({ gone }: Computation): boolean {
 		const { computing, threshold } = this.#settingWithout(gone);
 		return computing <= 3 * threshold;
 	}
 
-	/** Goes on with a decision that was under way before a restart, or before the round began. */
+	/** Resumes a decision that started before a restart, or before the round began. */
 	#decideOn(out: RoundCollector, current: Computation, nowMs: number): void {
 		const kept = this.#decisions.get(current.trial) ?? [];
 		if (kept.length === 0 || current !== this.#current) return;
 		const aftermath = this.#aftermathOf(out, current, nowMs);
-		// What it has voted for may be that the round begins again: it stores no shares of this trial any more.
+		// This party may have voted to repeat the round, so it must not store shares of this trial.
 		const hasVoted = kept.some((one) => "statement" in one && one.statement.kind !== "skip");
 		if (hasVoted && aftermath.outcome === undefined) this.#stopLikeOthers(out, current, nowMs);
 		else this.#settle(out, current, aftermath, nowMs);
 	}
 
-	/** Others have stopped, and this party has found nothing out itself. */
+	/** Stops because others have, though this party has detected no fault. */
 	#stopLikeOthers(out: RoundCollector, of: Computation, nowMs: number): void {
-		// Others may have lost patience a little earlier.
+		// The others may have timed out slightly earlier.
 		const isLong = nowMs - (this.#waitingSinceMs ?? nowMs) > SILENCE_MS / 2;
 		const silent = isLong ? this.#silentAmong(of.job.missing, nowMs) : [];
 		const [code, reason] = of.job.mayBeOpened
@@ -402,7 +408,7 @@ export class MpcRounds
 		out.timer(`${SILENCE}/`, null);
 	}
 
-	/** Somebody has said nothing for long: the others go on without it, if they can. */
+	/** Proposes to continue without parties that have been silent for too long, if enough remain. */
 	#leaveBehind(nowMs: number): RoundStep {
 		const out = this.#collector();
 		const current = this.#current;
@@ -422,13 +428,13 @@ export class MpcRounds
 		return out.effects();
 	}
 
-	/** This party stops computing, and says why. */
+	/** Stops computing and announces the reason. */
 	#giveUp(out: RoundCollector, of: Computation, end: End, nowMs: number): void {
 		this.#say(out, of, this.#othersIn(of), end);
 		this.#hearEnd(out, of, this.#self, end, nowMs);
 	}
 
-	/** @param isBehind it may lack the result of the round before */
+	/** @param isBehind the sender may lack the previous round's result */
 	#hearEnd(
 		out: RoundCollector,
 		of: Computation,
@@ -446,7 +452,7 @@ export class MpcRounds
 		const out = this.#collector();
 		const latest = this.#latest;
 		const isPresent = latest?.trial === trial;
-		// Who is out of the job stops nobody.
+		// An excluded party cannot stop the others.
 		if (isPresent && !latest.parties.includes(from)) return {};
 		const aftermath = isPresent ? this.#aftermathOf(out, latest, nowMs) : this.#aftermaths.get(trial);
 		aftermath?.receive(from, message, this.#sink(out, trial));
@@ -484,10 +490,10 @@ export class MpcRounds
 	#settle(out: RoundCollector, of: Computation, aftermath: AbortRecovery, nowMs: number): void {
 		const { outcome } = aftermath;
 		if (!this.#isUnderWay || outcome === undefined || of !== this.#latest) return;
-		// The others have gone on from what this party may still learn.
+		// The others have moved on from a result that this party may still receive.
 		if (outcome === "unknown" && !aftermath.hasStopped) return;
 		out.timer(`${AFTERMATH}/`, null);
-		// Whoever counted on this party's word is told before it says no more.
+		// Send the certificate first, since peers may depend on this party's vote.
 		aftermath.tell(this.#othersIn(of), this.#sink(out, of.trial));
 		if (of !== this.#current) return;
 		if (outcome === "unknown") {
@@ -555,7 +561,10 @@ export class MpcRounds
 		throw new AlthingError("mpc.bad_record", "a journal record leaves too few parties for the job's rounds");
 	}
 
-	/** @param from hash of the state that the round starts from: who has another one computes something else */
+	/**
+	 * @param from hash of the round's starting state. It is part of the plan hash, so parties with different
+	 *   states cannot compute together.
+	 */
 	#computation(round: number, from: Uint8Array, written: WrittenRound): Computation {
 		const { federationId, jobId, phaseTimeoutMs, random, stored } = this.#options;
 		const { records, blobs, trial, repeats, gone } = written;
@@ -595,7 +604,7 @@ export class MpcRounds
 	}
 }
 
-/** @returns undefined where the job ends */
+/** @returns undefined if the job ends */
 function trialAfter({ trial, repeats, gone }: Trial, outcome: Outcome): Trial | undefined {
 	switch (outcome.kind) {
 		case "end":
@@ -607,7 +616,7 @@ function trialAfter({ trial, repeats, gone }: Trial, outcome: Outcome): Trial | 
 	}
 }
 
-/** In timers and work. */
+/** The prefix of a computation's timer and task IDs. */
 function nameOf({ round, trial }: Pick<Computation, "round" | "trial">): string {
 	return `${round}.${trial}`;
 }
@@ -617,7 +626,7 @@ function computationOf(name: string): { readonly round: number; readonly trial: 
 	return { round: round as number, trial: trial as number };
 }
 
-/** Before and after the first slash. */
+/** Splits an ID at its first slash. */
 function split(id: string): readonly [string, string] {
 	const at = id.indexOf("/");
 	return [id.slice(0, at), id.slice(at + 1)];

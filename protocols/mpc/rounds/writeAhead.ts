@@ -17,14 +17,14 @@ const round = z.int().min(0);
 const gone = z.strictObject({ peer: z.string(), why: z.enum(WHY_GONE) });
 
 const promiseSchema = z.discriminatedUnion("kind", [
-	/** Of the round's computation; `bytes`: hash of what is stored with it. */
+	/** A record of the round's computation. `bytes` is the hash of its blob. */
 	z.strictObject({
 		kind: z.literal("computation"),
 		round,
 		record: z.instanceof(Uint8Array),
 		bytes: hashBytes.optional(),
 	}),
-	/** The round is over, with this state. */
+	/** The round completed with this state. */
 	z.strictObject({
 		kind: z.literal("applied"),
 		round,
@@ -32,9 +32,9 @@ const promiseSchema = z.discriminatedUnion("kind", [
 		state: hashBytes,
 		metrics: z.record(z.string(), z.number()),
 	}),
-	/** Of the decision on what becomes of a computation that failed. */
+	/** A record of the decision on a failed computation. */
 	z.strictObject({ kind: z.literal("decision"), trial: z.int().min(0), kept: keptSchema }),
-	/** So the round begins again: nothing of its earlier computations counts. */
+	/** The round is repeated, and its earlier computations are void. */
 	z.strictObject({
 		kind: z.literal("trial"),
 		round,
@@ -44,11 +44,11 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	}),
 ]);
 
-/** The computation of a round that counts, after so many that failed. */
+/** Identifies the valid computation of a round, after any failed ones. */
 export interface Trial {
-	/** Failed ones of the whole job. */
+	/** The number of failed computations in the whole job. */
 	readonly trial: number;
-	/** Of the round: those that nobody could be named for. */
+	/** The number of this round's failures for which no party could be blamed. */
 	readonly repeats: number;
 	/** Participants that are out of the job. */
 	readonly gone: readonly Gone[];
@@ -75,19 +75,19 @@ export function triesAgain(at: number, { trial, repeats, gone: out }: Trial): Pe
 	return { record: encodeCanonical({ kind: "trial", round: at, trial, repeats, gone: all }) };
 }
 
-/** What a round's computation has written. */
+/** The journal records of a round's computation. */
 export interface WrittenRound extends Trial {
 	readonly records: readonly Uint8Array[];
-	/** Hashes, in hex, of what is stored with them. */
+	/** Hex hashes of their blobs. */
 	readonly blobs: readonly string[];
 }
 
 export interface RoundsStanding {
 	/** In order, from the first round on. */
 	readonly applied: readonly AppliedRound[];
-	/** Of a round; empty before it has written anything. */
+	/** Returns a round's records, which may be empty. */
 	written(round: number): WrittenRound;
-	/** Of the decision on a failed computation. */
+	/** Returns the records of the decision on a failed computation. */
 	decision(trial: number): readonly Kept[];
 }
 
@@ -126,13 +126,13 @@ export function roundsIn(records: readonly Uint8Array[]): RoundsStanding {
 	};
 }
 
-/** The round that a record says is over, if it does. */
+/** Returns the round that a record marks as completed, if any. */
 export function appliedIn(record: Uint8Array): AppliedRound | undefined {
 	const promise = promiseSchema.safeParse(decodeCanonical(record, record.length)).data;
 	return promise?.kind === "applied" ? promise : undefined;
 }
 
-/** Hashes, in hex, of the bytes that a restart needs beside the records. */
+/** Returns the hex hashes of the blobs that a restart needs. */
 export function roundBytesNeeded(records: readonly Uint8Array[]): string[] {
 	const { applied, written } = roundsIn(records);
 	const last = applied.at(-1);

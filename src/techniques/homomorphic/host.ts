@@ -5,7 +5,7 @@ import { SumParty } from "./sums/party.ts";
 import { writtenStage } from "./sums/plan.ts";
 import type { ResolvedSumsJob } from "./sums/specification.ts";
 
-/** @property party place among the participants, all of whom compute */
+/** @property party index among the participants, all of which compute */
 interface SumSetting {
 	readonly spec: object;
 	readonly parties: number;

@@ -8,7 +8,7 @@ import { parseWithin } from "../../yaml/issues.ts";
 import { encryptedRegressions } from "./regression/technique.ts";
 import { encryptedSums } from "./sums/technique.ts";
 
-/** Told apart by their keys: a regression has a model, sums a program. */
+/** Distinguishes the two forms: a regression has `model`, and sums have `program`. */
 function formOf(spec: object): Technique {
 	return ("program" in spec ? encryptedSums : encryptedRegressions) as never;
 }

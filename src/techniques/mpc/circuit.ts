@@ -12,7 +12,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 
 export type { FieldName };
 
-/** Place of a vector among all of a circuit. */
+/** The index of a vector in a circuit. */
 export type Register = number;
 
 /** Integers from `least` to `largest`, both included. */
@@ -23,10 +23,10 @@ export interface Range {
 
 export type Instruction =
 	/**
-	 * What one party shares with all under a name.
-	 * @property party its place among the parties
-	 * @property range least and largest value, decimal. Three or more parties share such an input bit by bit, and use no
-	 *   input before all bits are checked
+	 * A named input that one party shares.
+	 * @property party the owner's index
+	 * @property range minimum and maximum, in decimal. With three or more parties, such an input is shared bit
+	 *   by bit, and no input is used before all bits are checked.
 	 */
 	| {
 			readonly op: "input";
@@ -34,25 +34,31 @@ export type Instruction =
 			readonly name: string;
 			readonly range?: readonly [string, string];
 	  }
-	/** What the stage before kept on shares. */
+	/** A shared vector kept by the previous stage. */
 	| { readonly op: "carried"; readonly name: string }
-	/** Public. Decimal: canonical encodings have no integers of this size. */
+	/** Public values, in decimal because the canonical encoding has no integers this large. */
 	| { readonly op: "constant"; readonly values: readonly string[] }
-	/** The sum of registers, each times a factor, and of one constant (both decimal, may be negative). */
+	/** A linear combination of registers plus a constant. Factors and constant are signed decimals. */
 	| {
 			readonly op: "combine";
 			readonly terms: readonly { readonly from: Register; readonly factor: string }[];
 			readonly plus: string;
 	  }
-	/** Elements in another order, some perhaps left out or repeated. */
+	/** Elements selected by index, with omissions and repetitions allowed. */
 	| { readonly op: "gather"; readonly from: Register; readonly places: readonly number[] }
-	/** One vector after another. */
+	/** A concatenation of vectors. */
 	| { readonly op: "join"; readonly parts: readonly Register[] }
-	/** Sums of so many neighbouring elements each. */
+	/** The sums of each `group` adjacent elements. */
 	| { readonly op: "sums"; readonly from: Register; readonly group: number }
-	/** Element by element. @property shift drops so many bits of each product: see `truncate` */
+	/**
+	 * An element-wise product.
+	 * @property shift bits dropped from each product, as by `truncate`
+	 */
 	| { readonly op: "multiply"; readonly a: Register; readonly b: Register; readonly shift: number }
-	/** a, rows x inner, times b, inner x columns, both by rows: one opening for each element of the product. */
+	/**
+	 * The product of row-major matrices a (rows x inner) and b (inner x columns), at one opening per output
+	 * element.
+	 */
 	| {
 			readonly op: "matmul";
 			readonly a: Register;
@@ -63,13 +69,13 @@ export type Instruction =
 			readonly shift: number;
 	  }
 	/**
-	 * Divided by 2^shift and rounded up or down at random, nearer neighbours more often: for integers of at most
-	 * {@link SIGNED_BITS} bits, sign included.
+	 * Probabilistic truncation: division by 2^shift with stochastic rounding, for signed integers of at most
+	 * {@link SIGNED_BITS} bits.
 	 */
 	| { readonly op: "truncate"; readonly from: Register; readonly shift: number }
-	/** Shared elements that nobody knows, uniform in the field. */
+	/** Secret, uniformly random field elements. */
 	| { readonly op: "random" }
-	/** Public elements, uniform in the field, that nobody knew before all had shared their inputs. */
+	/** Public, uniformly random field elements, unpredictable until all inputs are shared. */
 	| { readonly op: "coins" }
 	/**
 	 * `from`, once the public vector `zeros` is 0 throughout. Otherwise the computation ends and names `party`.
@@ -82,27 +88,32 @@ export type Instruction =
 			readonly party: number;
 			readonly bounds?: true;
 	  }
-	/** Shared bits, 0 or 1, that nobody knows. */
+	/** Secret random bits. */
 	| { readonly op: "randomBits" }
-	/** Shared integers that nobody knows, which hide any integer of so many bits when they are added to it. */
+	/** Secret random integers that statistically mask any integer of `bits` bits. */
 	| { readonly op: "masks"; readonly bits: number }
-	/** What was shared becomes public. openingCheck.ts requires a mask, or a verdict on one party's own inputs. */
+	/**
+	 * Makes a shared vector public. openingCheck.ts requires a mask, or a verdict on one party's own inputs.
+	 */
 	| { readonly op: "open"; readonly from: Register }
-	/** Of public integers in [0, p): bits `first` to `first + count - 1`, lowest first, one element after another. */
+	/** Bits `first` to `first + count - 1` of each public integer in [0, p), least significant first. */
 	| { readonly op: "bitsOf"; readonly from: Register; readonly first: number; readonly count: number }
 	/** Public integers in [0, p), divided by 2^shift and rounded down. */
 	| { readonly op: "shiftRight"; readonly from: Register; readonly shift: number };
 
-/** Of integers that are truncated or compared: the rest of the field hides them. */
+/** The widest integer that can be truncated or compared. The rest of the field is needed for its mask. */
 export const SIGNED_BITS = 64;
-/** That have `masks` and `truncate`, from keys of sets of them, which double with every party; others make do with bits. */
+/**
+ * The most parties for which `masks` and `truncate` use pseudorandom secret sharing, whose number of keys
+ * doubles with each party. Larger groups use shared random bits.
+ */
 export const MAX_PARTIES_WITH_INTEGERS = 16;
 
 export interface Output {
 	readonly from: Register;
-	/** Places of the parties that learn it; all of them where left out. */
+	/** Indices of the recipients; all parties if absent. */
 	readonly to?: readonly number[];
-	/** Told is of each element whether it is a square: 1, or 0. */
+	/** Decodes each element as 1 if it is a square, and 0 otherwise. */
 	readonly as?: "squares";
 }
 
@@ -112,11 +123,11 @@ export interface Circuit {
 	readonly parties: number;
 	/** Instruction i fills register i. */
 	readonly instructions: readonly Instruction[];
-	/** Elements of each register. */
+	/** The number of elements in each register. */
 	readonly lengths: readonly number[];
-	/** By name: what stays on shares for the next stage. */
+	/** The vectors that stay secret-shared for the next stage, by name. */
 	readonly kept: Readonly<Record<string, Register>>;
-	/** By name: what is opened at the end. */
+	/** The vectors that are opened at the end, by name. */
 	readonly outputs: Readonly<Record<string, Output>>;
 }
 
@@ -125,7 +136,7 @@ export function checksInputs({ parties }: Pick<Circuit, "parties">): boolean {
 	return parties > 2;
 }
 
-/** SHA-256: two parties that compute differently find out before they share anything. */
+/** Returns the circuit's SHA-256 hash, with which parties detect a mismatch before they share anything. */
 export function circuitHash(circuit: Circuit): Uint8Array {
 	return hashFields("althing/circuit/1", encodeCanonical(circuit as never));
 }

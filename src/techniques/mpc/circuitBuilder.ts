@@ -172,7 +172,7 @@ export class CircuitBuilder {
 	truncateByBits(from: Vector, shift: number, signedBits: number): Vector {
 		const count = signedBits + STATISTICAL_BITS;
 		const bits = this.randomBits(from.length * count);
-		// Nothing that is opened may be below 0.
+		// The opened value must not be negative.
 		const offset = 2n ** BigInt(signedBits);
 		const hidden = this.combine(
 			[
@@ -238,17 +238,17 @@ export class CircuitBuilder {
 		return this.#add({ op: "shiftRight", from: from.register, shift }, from.length, true);
 	}
 
-	/** Stays on shares for the next stage, which takes it up by {@link carried}. */
+	/** Keeps a vector secret-shared for the next stage, which reads it with {@link carried}. */
 	keep(name: string, from: Vector): void {
 		this.#kept[name] = from.register;
 	}
 
-	/** @param to places of the parties that learn it; all of them where left out */
+	/** @param to indices of the recipients; all parties if absent */
 	output(name: string, from: Vector, to?: readonly number[]): void {
 		this.#outputs[name] = { from: from.register, ...(to === undefined ? {} : { to }) };
 	}
 
-	/** Of each element everybody learns whether it is a square: 1, or 0. */
+	/** An output for all parties that is decoded as 1 for each square element, and 0 otherwise. */
 	outputSquares(name: string, from: Vector): void {
 		this.#outputs[name] = { from: from.register, as: "squares" };
 	}
@@ -275,7 +275,7 @@ export class CircuitBuilder {
 		return this.parties > MAX_PARTIES_WITH_INTEGERS;
 	}
 
-	/** Of each integer, `count` bits side by side, the lowest first; without the `shift` lowest. */
+	/** Composes integers from `count` bits each, least significant first, dropping the lowest `shift` bits. */
 	#integersOf(bits: Vector, count: number, shift: number): Vector {
 		const weights = Array.from({ length: count }, (_, bit) => (bit < shift ? 0n : 2n ** BigInt(bit - shift)));
 		const shape = { rows: bits.length / count, inner: count, columns: 1 };
@@ -299,7 +299,7 @@ function requirePublic({ isPublic }: Vector): void {
 		throw malformed("the value of a secret-shared vector, which must be masked and opened first");
 }
 
-/** The fault of a program's author: circuits follow from programs, not from anybody's data. */
+/** Signals a bug in a program. Circuits never depend on private data. */
 function malformed(what: string): AlthingError {
 	return new AlthingError("mpc.malformed_program", `A program asks for ${what}.`);
 }

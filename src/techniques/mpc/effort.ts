@@ -23,7 +23,7 @@ import { rehearse } from "./rehearsal.ts";
 import type { ResolvedMpcJob } from "./specification.ts";
 import { StageCircuit } from "./stageCircuit.ts";
 
-/** Times the number of parties: some tenths of a second for all of them. */
+/** Limits on the work times the number of parties. They keep a rehearsal under a second. */
 const MAX_REHEARSED = { elements: 200_000, gates: 200_000 } as const;
 
 /** @throws AlthingError as {@link planMpc} does */
@@ -41,7 +41,7 @@ async function sharedEffort(circuits: readonly Circuit[], threshold: number): Pr
 	const parties = circuits[0]?.parties as number;
 	const works = circuits.map(workOf);
 	const elements = works.reduce((sum, work) => sum + work.elements, 0);
-	// Those that only share inputs compute next to nothing.
+	// Input clients do almost no work.
 	const isSmall = elements * parties <= MAX_REHEARSED.elements && parties >= contributorsOf(circuits);
 	if (isSmall) return onShares(circuits, threshold);
 	const { each, ...once } = await measured(sharedSample(parties, threshold));
@@ -87,11 +87,11 @@ function contributorsOf(circuits: readonly Circuit[]): number {
 }
 
 interface Linear extends Effort {
-	/** Of one more element. */
+	/** The marginal cost of one element. */
 	readonly each: { readonly cpuSeconds: number; readonly bytes: number };
 }
 
-/** Comparisons, which most programs consist of. */
+/** Benchmarks comparisons, which dominate most programs. */
 function sharedSample(parties: number, threshold: number): Sample<Linear> {
 	const compared = (count: number) => {
 		const circuit = new StageCircuit("p127", { parties, contributors: 1, isPrivate: false });
@@ -150,7 +150,7 @@ function garbledSample(parties: PartyCount): Sample<Linear> {
 	};
 }
 
-/** @param rounds of the small one that are counted by themselves */
+/** @param rounds the rounds of the small circuit that are counted separately */
 function linear(few: Effort, many: Effort, small: number, large: number, rounds: number): Linear {
 	const slope = (less: number, more: number) => Math.max(0, more - less) / (large - small);
 	const each = {

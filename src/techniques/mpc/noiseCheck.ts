@@ -5,10 +5,10 @@ import { operandsOf } from "./execution/schedule.ts";
 import { NOISE } from "./stageCircuit.ts";
 
 /**
- * Follows what depends on records from stage to stage. Vectors that a program opens under a mask of its own are no
- * outputs: what it works out with them counts as depending on what was masked. openingCheck.ts refuses any other
- * opening, noised or not: a stage that begins again after a crash would open a second draw, unpaid for.
- * @param noised registers of each stage that have their noise
+ * Tracks which registers depend on records, across stages. A masked opening is not an output, and anything
+ * derived from it still counts as depending on the masked value. openingCheck.ts refuses all other openings,
+ * even noised ones, because a restarted stage would open a second draw without a charge.
+ * @param stages each with the registers that include noise
  * @throws AlthingError `mpc.malformed_program` naming the output
  */
 export function requireNoised(

@@ -64,7 +64,7 @@ function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 		);
 	const parties = committee ?? participants;
 	const threshold = thresholdAmong(parties);
-	// Two find out nothing that the other does wrongly.
+	// Two parties cannot detect each other's cheating.
 	const withstood = parties === 2 ? 0 : threshold;
 	if (committee === undefined && corruption > withstood)
 		throw new AlthingError(
@@ -76,7 +76,7 @@ function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 	if (parties > MAX_PARTIES_WITH_INTEGERS) requireMemory(stages, who, parties);
 	for (const { circuit } of stages) requireSafeOpenings(circuit);
 	if (spec.privacy.mechanism !== "none") requireNoised(stages);
-	// Noise is drawn by those who compute, whose honest majority is all that is counted on.
+	// Only the computing parties draw noise, and only their honest majority is relied on.
 	const drawing = {
 		participants: parties,
 		minimumSurvivors: parties,
@@ -91,10 +91,10 @@ function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 }
 
 /**
- * Participants by their places: where all compute, those with records first; otherwise the committee. Each part in the
- * order of the start.
- * @param seed 32 bytes that nobody could choose
- * @throws AlthingError `job.missing_participant` when one that the job names takes no part
+ * Orders the participants by party index: contributors first if all compute, and otherwise the committee
+ * first. Each group keeps the order of the job's start.
+ * @param seed 32 bytes that no party could choose
+ * @throws AlthingError `job.missing_participant` if the job names an organization that is not a participant
  */
 export function placesOf<Peer extends string>(
 	spec: ResolvedMpcJob,
@@ -119,11 +119,12 @@ export function placesOf<Peer extends string>(
 	return drawCommittee(inOrder, parties, seed);
 }
 
-/** Elements of a stage that a party can hold: some 2 GB. */
+/** The most elements that a party can hold in one stage, about 2 GB. */
 const MAX_ELEMENTS = 2 ** 24;
 
 /**
- * Above 16 parties every number that is rounded takes a hundred random bits: few have memory for those of a regression.
+ * Above 16 parties, each truncation takes about a hundred random bits, which exceeds most nodes' memory for a
+ * regression.
  * @throws AlthingError `job.too_many_parties`
  */
 function requireMemory(
@@ -153,7 +154,9 @@ function inputCheckElements(circuit: Circuit): number {
 	return Math.ceil(bits * (expandsKeys(circuit) ? 0.5 : 1.25)) + 3 * Math.min(bits, BITS_PER_CHECK);
 }
 
-/** Fractions and comparisons: dear enough for many to leave them to a few. */
+/**
+ * Fixed-point arithmetic and comparisons use random bits, and are costly enough to delegate to a committee.
+ */
 function takesBits({ instructions }: Circuit): boolean {
 	return instructions.some(({ op }) => op === "randomBits");
 }
@@ -164,14 +167,14 @@ export interface WrittenStage {
 	readonly vectors: readonly NoisedVector[];
 }
 
-/** Of the larger field. */
+/** The size of an element of the larger field. */
 const ELEMENT_BYTES = 16;
-/** Encryption for two parties, with keys and what is under way. */
+/** The memory of two-party encryption, including keys and ciphertexts in progress. */
 const LIBRARY_BYTES = 300 * 2 ** 20;
 
 /**
- * Every party writes them down for itself.
- * @param isPrivate whether noise is added to what they open
+ * Builds the circuit of each stage. Every party does this independently.
+ * @param isPrivate whether to build the form that adds noise
  * @throws AlthingError `mpc.*`
  */
 export function circuitsOf(
@@ -193,7 +196,7 @@ export function circuitsOf(
 	});
 }
 
-/** Two parties send more before there are data than these products have. */
+/** Two-party preprocessing sends messages that are larger than the products themselves. */
 function betweenTwo(circuit: Circuit): Pick<PlannedStage, "largestTurn" | "libraryBytes"> {
 	const schedule = scheduleOf(circuit);
 	const largestMessage = Math.max(...preparationMessages(circuit, schedule));
@@ -203,7 +206,10 @@ function betweenTwo(circuit: Circuit): Pick<PlannedStage, "largestTurn" | "libra
 	};
 }
 
-/** What the stages open, with noise for the job's promise. @throws AlthingError `privacy.*` */
+/**
+ * Plans the stages, with noise calibrated to the job's privacy guarantee.
+ * @throws AlthingError `privacy.*`
+ */
 export function withNoise(
 	spec: ResolvedMpcJob,
 	who: Participation,
@@ -256,8 +262,8 @@ export function withNoise(
 }
 
 /**
- * One participant of the job, for the thread that is to hold its vectors.
- * @param of the job with its caps filled in (`sizedJob`); places of all, those that compute first
+ * Creates one participant's host, in the worker thread that holds its vectors.
+ * @param of the job with its caps filled in (`sizedJob`); computing parties have the first indices
  */
 export async function partyHost(of: {
 	readonly spec: ResolvedMpcJob;
@@ -274,9 +280,10 @@ export async function partyHost(of: {
 }
 
 /**
- * What people read.
- * @param places peers by place @param learned by stage: what `ComputingHost.open` gave
- * @param header names of the features in this organization's file, where it has one: the job may only count them
+ * Builds the result for users.
+ * @param places peer IDs by party index
+ * @param learned the result of `ComputingHost.open` for each stage
+ * @param header the feature names in this organization's file, if any; the job may give only their number
  */
 export function resultOf(
 	agreed: ResolvedMpcJob,
@@ -289,7 +296,7 @@ export function resultOf(
 	const { parties, contributors, stages } = plan;
 	const outputs = Object.assign({}, ...learned.map(readResult)) as Record<string, bigint[]>;
 	const { description, records } = spec.data;
-	// Of columns at different organizations there is none.
+	// Vertically partitioned data has no shared schema.
 	const schema =
 		records === undefined ? { ...description, features: withNames(description.features, header) } : undefined;
 	if (spec.protocol === "garbled_circuits") {

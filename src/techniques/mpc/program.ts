@@ -12,30 +12,31 @@ import type { FieldName } from "./circuit.ts";
 import type { Revealed } from "./revealed.ts";
 import type { StageCircuit } from "./stageCircuit.ts";
 
-/** The key `program` of a job file: which one, and what it is to do. */
+/** The `program` key of a job file: the program's name and options. */
 export interface ProgramChoice {
 	readonly name: string;
 }
 
 export interface Program<Choice extends ProgramChoice = ProgramChoice> {
 	readonly name: Choice["name"];
-	/** One line for people: what they learn from it. */
+	/** A one-line description of the result. */
 	readonly summary: string;
 	/** A strict object whose `name` is the literal {@link name}. */
 	readonly schema: z.ZodType<Choice>;
 	readonly field: FieldName;
 	/**
-	 * Writes the circuits, one function a stage, from the choice, the records' public description and the number of
-	 * parties alone: every party does it for itself and must come to the same. What a stage keeps stays on shares until the
-	 * next; a crash repeats one stage.
-	 * @throws AlthingError `job.invalid` for a choice that such records, or so many parties, cannot carry out
+	 * Returns one circuit builder per stage. Circuits may depend only on the job's keys, the public schema and
+	 * the number of parties, so that every party derives the same ones. Kept vectors stay secret-shared between
+	 * stages, and a crash repeats one stage.
+	 * @throws AlthingError `job.invalid` for keys that the schema or the number of parties cannot support
 	 */
 	stages(choice: Choice, description: DatasetSchema): readonly ((circuit: StageCircuit) => void)[];
 	/**
-	 * What this site shares, by the names that the circuits ask for: integers below 2^53 in absolute value, as many as
-	 * the circuit says whatever the records are.
-	 * @param inputs only names asked for in one stage
-	 * @throws AlthingError `query.*`, of columns alone and never of a record; `mpc.many_records` (recordCaps.ts)
+	 * Returns this organization's inputs by name: integers below 2^53 in magnitude, with the lengths that the
+	 * circuit declares.
+	 * @param inputs the names requested in one stage
+	 * @throws AlthingError `query.*`, about columns and never about a record; `mpc.many_records`
+	 *   (recordCaps.ts)
 	 */
 	inputs(
 		choice: Choice,
@@ -48,18 +49,21 @@ export interface Program<Choice extends ProgramChoice = ProgramChoice> {
 	 * @param isPrivate whether the circuits are written in the form that takes noise
 	 */
 	revealed(choice: Choice, isPrivate: boolean): readonly Revealed[];
-	/** What people read: plain data. */
+	/** Returns the result for users, as plain data. */
 	result(choice: Choice, opened: Opened, description: DatasetSchema): object;
 }
 
-/** What the stages opened. */
+/** The outputs of all stages. */
 export interface Opened {
-	/** By the names of the circuits' outputs: integers, centred around zero. */
+	/** Signed integers, by output name. */
 	readonly outputs: Readonly<Record<string, readonly bigint[]>>;
-	/** Organizations whose records are in it. */
+	/** The number of organizations that contributed records. */
 	readonly contributors: number;
-	/** Their peer ids, by place. */
+	/** Their peer IDs, by party index. */
 	readonly organizations: readonly string[];
-	/** Standard deviation of all noise under a name ({@link StageCircuit.noised}), in the units of its vector; 0 without. */
+	/**
+	 * Returns the standard deviation of the total noise on a vector ({@link StageCircuit.noised}), in its
+	 * units; 0 without noise.
+	 */
 	deviation(name: string): number;
 }

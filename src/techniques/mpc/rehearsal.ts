@@ -4,8 +4,8 @@ import { cpuSecondsOf, type Effort } from "../../jobs/effort.ts";
 import type { ComputingHost, Turn } from "./execution/host.ts";
 
 /**
- * @param hosts by place; all of them compute
- * @param inputs by place and name; zeros by default
+ * @param hosts by party index; all of them compute
+ * @param inputs by party index and name; zeros by default
  */
 export async function rehearse(
 	hosts: readonly ComputingHost[],
@@ -13,7 +13,7 @@ export async function rehearse(
 	inputs: readonly Readonly<Record<string, Float64Array>>[] = [],
 ): Promise<Effort> {
 	const total = { cpuSeconds: 0, bytes: 0, rounds: 0 };
-	/** Everybody waits for the slowest. */
+	/** Each turn takes as long as its slowest party. */
 	const all = async <T>(step: (host: ComputingHost, place: number) => T | Promise<T>): Promise<T[]> => {
 		const done = [];
 		for (const [place, host] of hosts.entries()) done.push(await cpuSecondsOf(() => step(host, place)));

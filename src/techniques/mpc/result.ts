@@ -4,7 +4,7 @@ import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
 
 const resultSchema = z.record(z.string(), z.array(z.string()));
 
-/** What `PartyHost.open` gave: signed integers by output. */
+/** Decodes the result of `PartyHost.open` into signed integers by output name. */
 export function readResult(result: Uint8Array): Record<string, bigint[]> {
 	const named = Object.entries(resultSchema.parse(decodeCanonical(result, result.length)));
 	return Object.fromEntries(named.map(([name, values]) => [name, values.map(BigInt)]));

@@ -50,7 +50,7 @@ const organizations = z
 	.refine((peers) => new Set(peers).size === peers.length, "each organization may appear only once")
 	.optional();
 
-/** Of every job that carries out a program, whatever its technique. */
+/** The keys of every job that runs a program, under any technique. */
 export const programJobKeys = {
 	name: jobName,
 	description: jobDescription,
@@ -117,24 +117,24 @@ export const mpcJobSchema = z.discriminatedUnion("protocol", [sharedJobSchema, g
 
 export type MpcJob = Omit<z.infer<typeof sharedJobSchema>, "program" | "protocol" | "technique"> & {
 	readonly technique: "secure_mpc" | "homomorphic_encryption";
-	/** Sums under encryption have none to choose. */
+	/** Absent for encrypted sums. */
 	readonly protocol?: z.infer<typeof mpcJobSchema>["protocol"];
 	readonly program: ProgramChoice;
 };
-/** The description is absent where each organization has columns of its own. */
+/** The schema is absent for vertically partitioned data. */
 export type ResolvedMpcJob = MpcJob & { data: { description: DatasetSchema } };
 
 export function mpcJobHash(spec: ResolvedMpcJob): Uint8Array {
 	return hashFields("althing/mpc-job/1", encodeCanonical(spec as never));
 }
 
-/** Of a job on shares. */
+/** Returns the program of a secret-shared job. */
 export function programOf({ program: { name } }: Pick<MpcJob, "program">): Program {
-	// The schema knows no others.
+	// The schema accepts no other names.
 	return ALL_PROGRAMS.find((program) => program.name === name) as Program;
 }
 
-/** Programs over columns of the same records at different organizations. */
+/** The programs that support vertically partitioned data. */
 const JOINING: readonly Program[] = [correlation, linearRegression];
 
 /** @throws AlthingError `job.invalid` for keys that contradict each other */

@@ -3,30 +3,30 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { FieldName, Range, Register } from "./circuit.ts";
 import { CircuitBuilder, type Vector } from "./circuitBuilder.ts";
 
-/** Of a vector that is noised before it may be opened. */
+/** A vector that must be noised before it is opened. */
 export interface NoisedVector {
 	readonly name: string;
 	readonly length: number;
-	/** L2, in units of the vector: how far one record more or less moves it at most. */
+	/** The L2 sensitivity to adding or removing one record, in units of the vector. */
 	readonly sensitivity: number;
 }
 
 export interface StageParties {
 	readonly parties: number;
 	/**
-	 * Organizations with records: the first places, and where there are more of them than parties, those behind the
-	 * parties': they compute nothing.
+	 * The number of organizations with records, which have the first indices. Any beyond `parties` are input
+	 * clients.
 	 */
 	readonly contributors: number;
-	/** Whether the job promises its records privacy. */
+	/** Whether the job is differentially private. */
 	readonly isPrivate: boolean;
 	/** With `isPrivate`: the circuit only adds, as for noise, but none is drawn. Exact encrypted sums are written so. */
 	readonly isExact?: boolean;
-	/** Of the same records, in one order, each organization has columns of its own; absent where it has records of its own. */
+	/** The number of joined records, if the data is vertically partitioned. */
 	readonly joinedRecords?: number | undefined;
 }
 
-/** Before a name: inputs of noise, drawn by every party. */
+/** The name prefix of noise inputs, which every party draws. */
 export const NOISE = "noise/";
 
 export class StageCircuit extends CircuitBuilder {
@@ -50,7 +50,7 @@ export class StageCircuit extends CircuitBuilder {
 		return this.#noised;
 	}
 
-	/** The same, with their noise. */
+	/** The registers that hold those vectors plus their noise. */
 	get noisedRegisters(): ReadonlySet<Register> {
 		return this.#noisedRegisters;
 	}
@@ -66,11 +66,11 @@ export class StageCircuit extends CircuitBuilder {
 	}
 
 	/**
-	 * The vector with noise for the job's promise, drawn in shares by all parties; the vector itself where nothing is
-	 * promised. In a job with a promise an output must follow from noised vectors and public ones alone.
-	 * @param name once in a program
-	 * @param sensitivity L2, in units of the vector: how far one record more or less, at any site, moves it at most. Take
-	 *   units of which it has at least 64: noise is added to whole numbers
+	 * Returns the vector plus distributed noise from all parties, or the vector itself in an exact job. With
+	 * differential privacy, outputs may depend only on noised and public vectors.
+	 * @param name unique within the program
+	 * @param sensitivity L2 sensitivity to adding or removing one record at any organization, in units of the
+	 *   vector. Scale the vector so that this is at least 64, because the noise is discrete.
 	 * @throws AlthingError `mpc.malformed_program`
 	 */
 	noised(name: string, vector: Vector, sensitivity: number): Vector {

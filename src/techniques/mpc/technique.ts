@@ -82,7 +82,7 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 	workerTasks: async () => (await import("./workerTasks.ts")).mpcWorkerTasks,
 };
 
-/** A program that learns takes all features unless its job names some. */
+/** A training program uses all features unless its job lists some. */
 function readsAllFeatures(spec: MpcJob): boolean {
 	if (spec.protocol === "garbled_circuits" || "features" in spec.program) return false;
 	const { schema } = programOf(spec);
@@ -94,7 +94,7 @@ function alignmentOf({ data, keys }: MpcJob): Alignment {
 	return alignmentFor({ data: { records, maximumRecords }, keys });
 }
 
-/** Of columns at different organizations. */
+/** Checks whether the local dataset suits a job over vertically partitioned data. */
 function otherRecords(
 	spec: MpcJob,
 	{ description, trainingRows, heldOutRows }: OwnRecords,
@@ -111,7 +111,7 @@ function otherRecords(
 	};
 }
 
-/** Of a vector's elements, each in p127: known and hidden parts, products, and copies on their way. */
+/** The memory per p127 element: its public and hidden parts, products, and copies in transit. */
 const BYTES_PER_ELEMENT = 16 * 8;
 
 function jobPlan(spec: ResolvedMpcJob, who: Participation, plan: MpcPlan): JobPlan {

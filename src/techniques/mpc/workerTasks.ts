@@ -19,20 +19,20 @@ type Job = LocalJob<ResolvedMpcJob, MpcPlan>;
 
 export interface ContributeTask {
 	readonly stage: number;
-	/** That the circuit asks this party for. */
+	/** The names of the inputs that the circuit requires from this party. */
 	readonly inputs: readonly string[];
 }
 
-/** By name: whole numbers below 2^53. */
+/** Integers below 2^53, by input name. */
 export type SiteInputs = Readonly<Record<string, Float64Array>>;
 
 export interface MpcWorkerTasks {
 	contribute(job: Job, task: ContributeTask): Promise<LocalOutcome<SiteInputs>>;
-	/** Of an organization that brings no records. */
+	/** The task of an organization that contributes no records. */
 	drawNoise(job: Job, task: Pick<ContributeTask, "stage">): Promise<LocalOutcome<SiteInputs>>;
 }
 
-/** Above it the table's sampler ends; the exact one takes some microseconds a value. */
+/** The limit of the table sampler. Above it, the slower exact sampler is used. */
 const MAX_TABLE_SIGMA = 2 ** 22;
 
 export const mpcWorkerTasks: MpcWorkerTasks = {
@@ -44,7 +44,7 @@ export const mpcWorkerTasks: MpcWorkerTasks = {
 		const { dataset: all } = records;
 		requireWithinCaps(spec, all.rows);
 		const { records: joined } = spec.data;
-		// In the common order there may be more than the job takes.
+		// The intersection may have more records than the job uses.
 		const dataset =
 			joined === undefined
 				? all

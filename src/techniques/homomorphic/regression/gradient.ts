@@ -14,9 +14,11 @@ type Kind = EncryptedJob["model"]["kind"];
 
 const LINEAR = 0.15012;
 const CUBIC = -0.001593;
-/** Of each part of a score: both together stay where the polynomial is close to the sigmoid. */
+/**
+ * The bound on each party's part of a score. It keeps the sum where the polynomial is close to the sigmoid.
+ */
 export const MAX_SCORE = 4;
-/** Whole numbers stand for fractions of these. Sums over 1,024 records stay below 2^47. */
+/** Fixed-point scales. Sums over 1,024 records stay below 2^47. */
 export const VECTOR_SCALE = 2 ** 14;
 export const MATRIX_SCALE = 2 ** 15;
 
@@ -25,7 +27,7 @@ export interface Side {
 	/** records x columns, row after row, each value from -1 to 1. */
 	readonly features: Float64Array;
 	readonly weights: Float64Array;
-	/** At one side alone. */
+	/** Present only for the label holder. */
 	readonly labels?: Float64Array | undefined;
 }
 
@@ -40,7 +42,7 @@ export function scoresOf({ features, weights }: Pick<Side, "features" | "weights
 	});
 }
 
-/** What this side knows of each record's error by itself. */
+/** The part of each record's error that this party can compute locally. */
 export function ownErrors(kind: Kind, scores: Float64Array, labels?: Float64Array): Float64Array {
 	const half = kind === "logistic_regression" ? 0.5 : 0;
 	return scores.map((score, record) => {
@@ -78,7 +80,7 @@ export function ownMatrices(kind: Kind, { features, weights }: Side, scores: Flo
 	});
 }
 
-/** X^T errors: one number a column. */
+/** X^T errors, with one value per column. */
 export function plainProducts({ features, weights }: Side, errors: Float64Array): Float64Array {
 	const sums = new Float64Array(weights.length);
 	for (const [record, error] of errors.entries())

@@ -14,12 +14,12 @@ const names = z.array(z.string()).max(256).readonly();
 const some = (most: number) => z.array(bytes).max(most).readonly();
 const amount = z.number().min(0);
 
-/** Of one organization's part of the model, once it is trained. */
+/** The test metrics of a trained model. */
 const evaluation = z.strictObject({
 	heldOutRecords: amount,
-	/** Part of the records that are told right; of a linear regression the root mean squared error. */
+	/** The accuracy, or for a linear regression the root mean squared error. */
 	together: amount,
-	/** The same of a model on the submitter's columns alone, trained alike. */
+	/** The same metric for a baseline trained on the submitter's columns only. */
 	alone: amount,
 });
 
@@ -32,13 +32,16 @@ const SHAPES = {
 	products: z.strictObject({ replies: some(64) }),
 	/** Decrypted, still masked. */
 	masked: z.strictObject({ products: words }),
-	/** What an organization keeps of a stage. */
+	/** The state that an organization stores after a stage. */
 	part: z.strictObject({
 		names,
 		weights: reals,
-		/** Of a model of the submitter's columns alone, until it is evaluated; empty at the other organization. */
+		/**
+		 * The weights of the baseline on the submitter's columns, until it is evaluated; empty at the other
+		 * organization.
+		 */
 		alone: reals,
-		/** Time of the encrypted steps here, and of the same steps in the clear. */
+		/** The local time of the encrypted steps, and of the same steps in plaintext. */
 		encryptedMs: amount,
 		plainMs: amount,
 		sentBytes: amount,
@@ -57,7 +60,7 @@ const SHAPES = {
 		offsets: reals.optional(),
 		labelScale: z.strictObject({ slope: z.number(), offset: z.number() }).optional(),
 	}),
-	/** What whoever learns the result is told: both organizations' parts. */
+	/** The result for a recipient: both organizations' parts. */
 	result: z.strictObject({ parts: some(2) }),
 } as const;
 

@@ -11,7 +11,10 @@ import type { StageRecords } from "./workerTasks.ts";
 
 export interface EncryptedSetting {
 	readonly spec: EncryptedJob;
-	/** The submitter, which has the labels, and the other organization with columns; the rest does not compute. */
+	/**
+	 * The number of computing parties: the submitter, which holds the labels, and the other organization with
+	 * columns.
+	 */
 	readonly parties: number;
 	readonly participants: number;
 	readonly party: number;
@@ -35,14 +38,14 @@ export class EncryptedParty implements ComputingHost {
 	}
 
 	async begin(stage: number, session: Uint8Array, kept?: Uint8Array): Promise<Turn> {
-		// An attempt that was given up gives its keys back.
+		// Free the keys of an abandoned attempt.
 		await this.#begun?.exchange?.return(undefined as never);
 		if (this.#setting.party >= this.#setting.parties) return { kind: "shared", messages: [] };
 		this.#begun = { stage, session, before: kept === undefined ? undefined : read("part", kept) };
 		return { kind: "inputs", wanted: new Map() };
 	}
 
-	/** @param records what {@link StageRecords} says */
+	/** @param records a {@link StageRecords} */
 	share(records: object): Promise<Turn> {
 		if (this.#begun === undefined) throw interrupted();
 		const { stage, before } = this.#begun;
@@ -57,7 +60,7 @@ export class EncryptedParty implements ComputingHost {
 		return this.#turn(this.#begun, this.#begun.exchange.next(said));
 	}
 
-	/** The own part of the model, once it is trained. */
+	/** Returns this party's part of the model, after the last stage. */
 	disclose(stage: number, kept: Uint8Array): readonly Uint8Array[] {
 		const { spec, participants } = this.#setting;
 		return Array.from({ length: participants }, () => (isLast(spec, stage) ? kept : NOTHING));

@@ -6,14 +6,14 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { type EncryptedJob, trainedRecords } from "./specification.ts";
 
 const STEPS_PER_STAGE = 10;
-/** Of one organization, the constant one included. */
+/** The maximum number of columns per organization, including the constant. */
 export const MAX_COLUMNS = 256;
 
 export interface EncryptedPlan {
 	readonly stages: number;
 }
 
-/** @throws AlthingError `job.invalid` when it is not clear who computes */
+/** @throws AlthingError `job.invalid` if the two computing parties are not determined */
 export function planEncrypted(spec: EncryptedJob, participants: number): EncryptedPlan {
 	if (participants < 2 || (participants > 2 && spec.data.from === undefined))
 		throw new AlthingError(
@@ -37,7 +37,7 @@ export function isLast({ training }: EncryptedJob, stage: number): boolean {
 	return (stage + 1) * STEPS_PER_STAGE >= training.steps;
 }
 
-/** Places in the common order of the records that a stage trains on, step after step. */
+/** Returns the indices, in the aligned order, of a stage's training records, step by step. */
 export function recordsOf(spec: EncryptedJob, stage: number, trained = trainedRecords(spec)): Int32Array {
 	const { batch } = spec.training;
 	const from = firstStepOf(stage) * batch;

@@ -22,7 +22,7 @@ const AVERAGED_PASSES = 2;
 /** Residuals must span this many steps of their fixed-point grid. */
 const SMALLEST_ERROR = 16 / VECTOR_SCALE;
 
-/** @param learned what `EncryptedParty.open` gave in the last stage */
+/** @param learned the result of `EncryptedParty.open` in the last stage */
 export function resultOf(spec: EncryptedJob, learned: Uint8Array): object {
 	const parts = read("result", learned).parts.map((part) => read("part", part));
 	const [submitter, other] = parts as [Part, Part];

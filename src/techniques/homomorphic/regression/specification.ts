@@ -128,7 +128,7 @@ export function decayOf({ model, training }: EncryptedJob): number {
 	return training.decay ?? (model.kind === "logistic_regression" ? 0.001 : 0);
 }
 
-/** Records that are not held out. */
+/** The number of training records. */
 export function trainedRecords({ data, evaluation }: Pick<EncryptedJob, "data" | "evaluation">): number {
 	return data.records - Math.ceil(data.records * evaluation.heldOut);
 }

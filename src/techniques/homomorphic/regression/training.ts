@@ -37,7 +37,10 @@ import { firstStepOf, isLast, stepsOf } from "./plan.ts";
 import { type EncryptedJob, MINIMUM_HELD_OUT } from "./specification.ts";
 import type { StageRecords } from "./workerTasks.ts";
 
-/** @param before what the stage before left @throws AlthingError `encryption.*` */
+/**
+ * @param before the previous stage's result
+ * @throws AlthingError `encryption.*`
+ */
 export async function* trainStage(
 	spec: EncryptedJob,
 	stage: number,
@@ -110,7 +113,7 @@ async function* descend(
 	const encryptedMs = part.encryptedMs + work.elapsedMs;
 	const sentBytes = [...vectors, ...replies].reduce((sum, { length }) => sum + length, part.sentBytes);
 
-	// Too short for a processor's clock, and to be interrupted.
+	// This is too short to measure with the CPU clock, and unlikely to be interrupted.
 	const plainStartedMs = performance.now();
 	const alone = { ...side, weights: part.alone.length === 0 ? part.weights : part.alone };
 	const errorsAlone = ownErrors(kind, scoresOf(alone), side.labels);
@@ -159,7 +162,7 @@ function quality(kind: EncryptedJob["model"]["kind"], scores: Float64Array, labe
 	);
 }
 
-/** Processor time of this thread's own work, without what happens in it while this waits. */
+/** Measures the thread's CPU time, excluding other work that runs while an exchange waits. */
 class Stopwatch {
 	#startedMs = threadCpuMs();
 	#beforeMs = 0;
@@ -182,7 +185,8 @@ function threadCpuMs(): number {
 }
 
 /**
- * A gradient has a sum over the batch for each column: as many as there are records tell each one's error, and its label.
+ * A gradient gives one equation per column. With as many columns as records, it reveals each record's error
+ * and label.
  * @throws AlthingError `encryption.small_batch`
  */
 function requireLargeBatch(batch: number, columns: number): void {

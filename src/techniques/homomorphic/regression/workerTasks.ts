@@ -14,17 +14,20 @@ import { unitsOf } from "./units.ts";
 
 type Job = LocalJob<EncryptedJob, EncryptedPlan>;
 
-/** Of the records of one stage, and in the last one of those held out: features row after row, the submitter's labels. */
+/**
+ * The records of one stage, plus the test set in the last stage. Features are row-major, and only the
+ * submitter has labels.
+ */
 export interface StageRecords {
 	/** Equal at organizations with the same records. */
 	readonly digest: Uint8Array;
-	/** Of the columns, the constant one last. */
+	/** The column names, with the constant last. */
 	readonly names: readonly string[];
 	readonly features: Float64Array;
 	readonly heldOutFeatures: Float64Array;
 	readonly labels?: Float64Array;
 	readonly heldOutLabels?: Float64Array;
-	/** The common records that are not held out. */
+	/** The number of shared records in the training set. */
 	readonly trainedRecords: number;
 	readonly units: Pick<Part, "slopes" | "offsets" | "labelScale">;
 	/** In the first stage of least squares. */
@@ -33,7 +36,7 @@ export interface StageRecords {
 
 export interface EncryptedWorkerTasks {
 	contribute(job: Job, task: { readonly stage: number }): Promise<LocalOutcome<StageRecords>>;
-	/** Of an organization that does not compute. */
+	/** The task of an organization that does not compute. */
 	drawNoise(): Promise<LocalOutcome<Record<string, never>>>;
 }
 
@@ -46,7 +49,7 @@ export const encryptedWorkerTasks: EncryptedWorkerTasks = {
 			);
 		const { digest } = records;
 		const dataset = prepared(records.dataset, description);
-		// The last ones, of perhaps more than the job asks for.
+		// The test set is at the end. There may be more records than the job requires.
 		const count = isLast(spec, stage) ? heldOutRecords(spec) : 0;
 		const first = dataset.rows - heldOutRecords(spec);
 		const trained = gather(dataset, recordsOf(spec, stage, first));
@@ -77,8 +80,8 @@ export const encryptedWorkerTasks: EncryptedWorkerTasks = {
 };
 
 /**
- * Scales the records. An error is sent to the other organization, for which a position in the common order identifies a
- * person, so it names no record.
+ * Scales the records. Errors name no record, because they reach the other organization, for which a position
+ * in the aligned order identifies a person.
  * @throws AlthingError `data.*`
  */
 function prepared(dataset: Dataset<Floats>, description: DatasetSchema): Dataset<Float64Array> {

@@ -5,10 +5,11 @@ import type { Circuit, Instruction } from "../../mpc/circuit.ts";
 type Inputs = Readonly<Record<string, Float64Array>>;
 
 /**
- * The circuit's outputs with nobody else's inputs: those of all parties add up to the outputs with everybody's.
- * @param party whose inputs these are; constants are the first one's
- * @returns by the outputs' names, in order
- * @throws AlthingError `mpc.malformed_program` for a circuit that does more than add up
+ * Evaluates the circuit with all other parties' inputs set to zero. These partial outputs add up to the real
+ * outputs.
+ * @param party the owner of the inputs; party 0 also adds the constants
+ * @returns the outputs, sorted by name
+ * @throws AlthingError `mpc.malformed_program` if the circuit does more than add
  */
 export function ownPart(circuit: Circuit, party: number, inputs: Inputs): Map<string, readonly bigint[]> {
 	const { instructions, lengths, outputs } = circuit;
@@ -29,7 +30,7 @@ function valuesOf(
 	const values = (from: number) => registers[from] as readonly bigint[];
 	switch (instruction.op) {
 		case "input": {
-			// Without a promise there is no noise.
+			// An exact job has no noise inputs.
 			const own = instruction.party === party ? inputs[instruction.name] : undefined;
 			return Array.from(own ?? new Float64Array(length), BigInt);
 		}

@@ -34,7 +34,7 @@ import { ownPart } from "./ownPart.ts";
 const bytes = z.instanceof(Uint8Array);
 const pieces = z.array(bytes).max(256);
 const proven = z.array(z.strictObject({ content: bytes, proof: bytes })).max(256);
-/** What is left of the numbers, and of the key: the sums, and this organization's part of their decryption. */
+/** The stored state: the encrypted sums and this party's decryption shares. */
 const stateSchema = z.strictObject({
 	sums: pieces,
 	parts: pieces,
@@ -43,7 +43,7 @@ const stateSchema = z.strictObject({
 });
 
 type Inputs = Readonly<Record<string, Float64Array>>;
-/** Speaks to all, and is given what everybody said, by place; ends with what is kept. */
+/** Yields broadcasts, is resumed with all parties' messages by index, and returns a result. */
 type Exchange<Result> = AsyncGenerator<Uint8Array, Result, readonly Uint8Array[]>;
 
 interface Keys {
@@ -56,13 +56,13 @@ export class SumParty implements ComputingHost {
 	readonly #party: number;
 	readonly #securityBits: SecurityBits;
 	#session: Uint8Array = new Uint8Array();
-	/** Of all public parts: who tells some another one than others is found out before anything is encrypted. */
+	/** The hash of all public key shares. Comparing it detects equivocation before anything is encrypted. */
 	#keyHash: Uint8Array = new Uint8Array();
 	#own: KeyPart | undefined;
 	#all: PublicKeyOfAll | undefined;
 	#exchange: Exchange<Turn> | undefined;
 
-	/** @param party place */
+	/** @param party this party's index */
 	constructor(circuit: Circuit, party: number, securityBits: SecurityBits) {
 		this.#circuit = circuit;
 		this.#party = party;
@@ -86,7 +86,7 @@ export class SumParty implements ComputingHost {
 		return this.#step(this.#exchange.next(received));
 	}
 
-	/** The same for all who may read the result. */
+	/** Returns the decryption shares, which are the same for all recipients. */
 	disclose(_stage: number, state: Uint8Array): readonly Uint8Array[] {
 		const parts = encodeCanonical(readState(state).parts);
 		return this.#toAll(parts);
@@ -157,7 +157,7 @@ export class SumParty implements ComputingHost {
 		return { kind: "computed", state: encodeCanonical(state), common };
 	}
 
-	/** Everybody's pieces, by place: as many as the own ones, and chosen before anybody's were known. */
+	/** Commit and reveal. Returns each party's pieces by index, all chosen before any was known. */
 	async *#revealed(own: readonly Proven[]): Exchange<readonly (readonly Proven[])[]> {
 		const message = encodeCanonical(own.map((one) => ({ ...one })));
 		const hashes = yield this.#hashOf(this.#party, message);
@@ -191,7 +191,7 @@ export class SumParty implements ComputingHost {
 		return Array.from({ length: this.#circuit.parties }, () => message);
 	}
 
-	/** The key's part first of all. */
+	/** Erases the key share first, and then the rest. */
 	#erase(): void {
 		this.#own?.free();
 		this.#all?.free();

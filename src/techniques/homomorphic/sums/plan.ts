@@ -11,7 +11,7 @@ import { ciphertextCount } from "./numbers.ts";
 import type { ResolvedSumsJob } from "./specification.ts";
 
 export interface SumsPlan extends MpcPlan {
-	/** Of the largest turn: all numbers that the program opens, encrypted. */
+	/** The size of the largest message: all outputs, encrypted. */
 	readonly messageBytes: number;
 }
 
@@ -37,16 +37,19 @@ export function planSums(spec: ResolvedSumsJob, who: Participation): SumsPlan {
 	};
 }
 
-/** Every organization writes it down for itself. */
+/** Builds the circuit, which every organization does independently. */
 export function writtenStage(
 	spec: ResolvedSumsJob,
 	of: Pick<MpcPlan, "parties" | "contributors">,
 ): WrittenStage {
-	// Programs only add up where they make room for noise, whether there is any or not.
+	// Only a program's noised form is purely additive, so it is used even without noise.
 	return circuitsOf(spec, of, true)[0] as WrittenStage;
 }
 
-/** Who knows a sum, and some of the numbers in it, knows the sum of all others. @throws AlthingError `job.too_few_parties` */
+/**
+ * A party that knows a sum and some of its terms knows the sum of the rest.
+ * @throws AlthingError `job.too_few_parties`
+ */
 function requireManyOthers(
 	{ data, results }: ResolvedSumsJob,
 	contributors: number,

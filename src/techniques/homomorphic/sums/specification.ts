@@ -16,9 +16,9 @@ import { survival } from "../../mpc/programs/survival/survival.ts";
 import { type MpcJob, privacySchema, programJobKeys, programSchema } from "../../mpc/specification.ts";
 import { encryptionKeys } from "../securityBits.ts";
 
-/** Those whose sums organizations may know as they are. */
+/** The programs whose sums may be revealed exactly. */
 export const EXACT_PROGRAMS: readonly Program[] = [sum, mean, variance, histogram, groupBy];
-/** Those that follow from noised sums. */
+/** The programs that can be computed from noised sums. */
 export const SUMMED_PROGRAMS: readonly Program[] = [
 	...EXACT_PROGRAMS,
 	quantiles,
@@ -38,7 +38,7 @@ export const sumsJobSchema = z.strictObject({
 export type SumsJob = MpcJob & Pick<z.infer<typeof sumsJobSchema>, "encryption">;
 export type ResolvedSumsJob = SumsJob & { data: { description: DatasetSchema } };
 
-/** @throws AlthingError `job.invalid` for exact sums that would tell more than people expect */
+/** @throws AlthingError `job.invalid` for exact sums that would reveal more than the job suggests */
 export function requireOpenable(spec: SumsJob, where: string): SumsJob {
 	if (spec.privacy.mechanism !== "none") return spec;
 	const { name, minimumRecords } = spec.program as { readonly name: string; readonly minimumRecords: number };

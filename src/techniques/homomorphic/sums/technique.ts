@@ -26,7 +26,7 @@ export const encryptedSums: Technique<SumsJob, ResolvedSumsJob, SumsPlan> = {
 		return {
 			...planned,
 			hash: hashFields("althing/encrypted-sums-plan/1", planned.hash, SUM_ENCODING),
-			// What everybody says, as it came and as it is read.
+			// All parties' messages, both raw and decoded.
 			footprintBytes: ({ rows, columns, participants }) =>
 				Float64Array.BYTES_PER_ELEMENT * rows * columns +
 				LIBRARY_BYTES +

@@ -16,23 +16,27 @@
 import type { CircuitBuilder, Vector } from "../circuitBuilder.ts";
 import { Numbers, requireRoom, signedBits } from "./numbers.ts";
 
-/** Whole numbers of which nothing but 0 and 1 occurs: what comparisons give, and selections take. */
+/** Shared values that are 0 or 1, as returned by comparisons. */
 export type Bits = Numbers;
 
 const BIT = { least: 0n, largest: 1n } as const;
 const DIGIT_BITS = 3;
-/** Of a difference that is told by one digit. */
+/** The widest difference that is compared as a single digit. */
 const LAST_DIGIT_BITS = 4;
 
-/** 1 where a number is below 0. Rounds: 4 for 64 bits, 3 for 34, 2 for 13, 1 for 5. Openings: some 3.5 a bit. */
+/**
+ * Returns 1 where a number is negative. Rounds: 4 for 64 bits, 3 for 34, 2 for 13, 1 for 5. Openings: about
+ * 3.5 per bit.
+ */
 export function isNegative(x: Numbers): Bits {
 	return not(isAtLeast(x, [0n]));
 }
 
 /**
- * By number and threshold, 1 where the number is not below it. All thresholds have the randomness and the first
- * opening in common, so that one more costs a third of a comparison. Rounds as of {@link isNegative}.
- * @param thresholds in units of the numbers
+ * Returns 1 for each number and threshold where the number is at least the threshold. All thresholds share
+ * the randomness and the first opening, so each extra one costs a third of a comparison. Rounds: as for
+ * {@link isNegative}.
+ * @param thresholds in the numbers' fixed-point units
  */
 export function isAtLeast(x: Numbers, thresholds: readonly bigint[]): Bits {
 	const { circuit, length } = x;
@@ -47,14 +51,13 @@ export function isAtLeast(x: Numbers, thresholds: readonly bigint[]): Bits {
 			Array.from({ length }, () => differences.map(({ least }) => (least >= 0n ? 1 : 0))).flat(),
 		);
 	const bits = Math.max(1, ...differences.map((difference) => signedBits(difference) - 1));
-	// Of what is not below and smaller than 2^bits nothing is left, of what is below -1.
+	// The quotient by 2^bits is 0 for a nonnegative difference and -1 for a negative one.
 	return new Numbers(circuit, circuit.combine([[quotients(x, thresholds, bits, 0), 1n]], 1n), 0, BIT);
 }
 
 /**
- * The nearest number with so many bits behind the point. Unlike what {@link Numbers.withFraction} leaves, it is the same
- * for the same number: nothing finer can be learnt from it when it is opened.
- * Rounds and openings: of a comparison of as many bits as are lost.
+ * Rounds to the nearest number with `fraction` fractional bits. Unlike {@link Numbers.withFraction}, it is
+ * deterministic, so opening the result reveals nothing finer. It costs one comparison over the dropped bits.
  */
 export function nearest(x: Numbers, fraction: number): Numbers {
 	const { circuit, range } = x;
@@ -85,8 +88,8 @@ export function overflowOf(circuit: CircuitBuilder, vector: Vector, bits: number
 }
 
 /**
- * By number and threshold, their difference over 2^lost, rounded down.
- * @param remaining bits of that quotient's magnitude
+ * Returns floor((number - threshold) / 2^lost) for each number and threshold.
+ * @param remaining bit length of the quotient's magnitude
  */
 function quotients(
 	x: Pick<Numbers, "circuit" | "vector">,
@@ -103,7 +106,7 @@ function quotients(
 	const random = new RandomDigits(circuit, length, digits, digitBits);
 	const high = circuit.masks(length, remaining + 2);
 	const first = thresholds[0]!;
-	// Nothing that is opened may be below 0.
+	// The opened value must not be negative.
 	const offset = 2n ** BigInt(remaining);
 	const hidden = circuit.open(
 		circuit.combine(
@@ -120,7 +123,8 @@ function quotients(
 		Array.from({ length }, () => thresholds.map((threshold) => scale * (threshold - first))).flat(),
 	);
 	const opened = circuit.subtract(each(hidden), subtracted);
-	// What was opened, without its low bits, is the quotient, the offset, `high`, and the carry from the low bits.
+	// Without its low bits, the opened value is the quotient plus the offset, `high`, and the carry from the
+	// low bits.
 	const carry = random.repeated(thresholds.length).above(opened);
 	return circuit.combine(
 		[
@@ -171,20 +175,23 @@ export function not(bits: Bits): Bits {
 	return bits.negated().plus(1).within(0, 1);
 }
 
-/** Where the bit is 1 the first number, elsewhere the second. 1 round, 1 opening an element. */
+/** Selects `a` where the bit is 1, and `b` elsewhere. Cost: 1 round, and 1 opening per element. */
 export function choose(bit: Bits, a: Numbers, b: Numbers): Numbers {
 	const { circuit, vector, fraction } = b.plus(a.minus(b).times(bit));
 	const { range } = Numbers.join([a, b]);
 	return new Numbers(circuit, vector, fraction, range);
 }
 
-/** Random integers that nobody knows, digit by digit, each in a form that compares with a public digit at no cost. */
+/** Secret random integers, split into digits that can be compared with a public digit without interaction. */
 class RandomDigits {
 	readonly #circuit: CircuitBuilder;
 	readonly #length: number;
 	readonly #digits: number;
 	readonly #digitBits: number;
-	/** By set of a digit's bits, as a binary number: the product of these bits, by element and digit. */
+	/**
+	 * The product of each subset of a digit's bits, indexed by the subset's bit mask, then by element and
+	 * digit.
+	 */
 	readonly #products: readonly (Vector | undefined)[];
 
 	constructor(
@@ -201,7 +208,7 @@ class RandomDigits {
 		this.#products = products;
 	}
 
-	/** Each integer so many times in a row. */
+	/** Repeats each integer `times` times. */
 	repeated(times: number): RandomDigits {
 		if (times === 1) return this;
 		const products = this.#products.map(
@@ -238,8 +245,8 @@ class RandomDigits {
 	}
 
 	/**
-	 * By element and digit, a function of the random digit and the public one at its place: the polynomial over both
-	 * digits' bits that has these values.
+	 * Evaluates a function of each random digit and the corresponding public digit, as a multilinear polynomial
+	 * in their bits.
 	 */
 	compare(opened: Vector, value: (own: number, other: number) => number): Vector {
 		const [circuit, size] = [this.#circuit, 2 ** this.#digitBits];
@@ -266,8 +273,8 @@ class RandomDigits {
 }
 
 /**
- * Products of every set of a group's bits; the empty set's, 1, is left out.
- * For shared bits: 1 round for groups of two, 2 for three and four; 1, 4 and 11 openings a group.
+ * Returns the product of every nonempty subset of each group's bits. For shared bits, groups of two, three
+ * and four take 1, 2 and 2 rounds, and 1, 4 and 11 openings.
  */
 function productsOfBits(
 	circuit: CircuitBuilder,
@@ -296,7 +303,10 @@ function productsOfBits(
 	return between(0, group);
 }
 
-/** Coefficients, by set of the first and of the second number's bits, of the polynomial that is the function. */
+/**
+ * Returns the coefficients of the function's multilinear polynomial, indexed by subsets of each argument's
+ * bits.
+ */
 function polynomialOver(size: number, value: (own: number, other: number) => number): number[][] {
 	const table = Array.from({ length: size }, (_, own) =>
 		Array.from({ length: size }, (_, other) => value(own, other)),
@@ -314,7 +324,7 @@ function polynomialOver(size: number, value: (own: number, other: number) => num
 	return table;
 }
 
-/** Each group of neighbours so many times in a row. */
+/** Repeats each group of adjacent elements `times` times. */
 function repeated(circuit: CircuitBuilder, from: Vector, times: number, group = 1): Vector {
 	if (times === 1) return from;
 	const place = (i: number) => Math.floor(i / (times * group)) * group + (i % group);
@@ -324,7 +334,7 @@ function repeated(circuit: CircuitBuilder, from: Vector, times: number, group = 
 	);
 }
 
-/** Sums of neighbours, each times its public weight. */
+/** Returns weighted sums of adjacent elements, with public weights. */
 function weighted(circuit: CircuitBuilder, of: Vector, weights: readonly bigint[]): Vector {
 	const [inner, rows] = [weights.length, of.length / weights.length];
 	return circuit.matmul(of, circuit.constant(weights), { rows, inner, columns: 1 });

@@ -5,17 +5,17 @@
 import type { Numbers } from "./numbers.ts";
 import { scaled } from "./scale.ts";
 
-/** Bits that the roundings on the way may spoil. */
+/** Extra bits that absorb intermediate rounding errors. */
 const GUARD_BITS = 5;
-/** What is at most 1 is at most this on the way there. */
+/** The bound on intermediate values whose exact value is at most 1. */
 const SLACK = 1.25;
 
 /**
- * a / b, off by some units of the last bit; 0 where b is 0.
- * Rounds: of a comparison, and 7 for up to 12 bits of a / b, 8 for up to 28.
- * @param b none below 0
- * @param fraction of the quotient: 23 bits at most, those of the magnitude included
- * @param magnitude that a / b has at most, whatever the data
+ * Returns a / b to within a few units in the last place, or 0 where b is 0. Rounds: one comparison, plus 7
+ * for up to 12 bits or 8 for up to 28.
+ * @param b nonnegative
+ * @param fraction fractional bits of the quotient; at most 23 together with the magnitude's bits
+ * @param magnitude a bound on |a / b| that holds for all inputs
  */
 export function quotient(a: Numbers, b: Numbers, fraction: number, magnitude: number): Numbers {
 	const [dividend, inverted] = quotientFactors(a, b, fraction, magnitude);
@@ -50,14 +50,13 @@ function quotientFactors(
 }
 
 /**
- * c over the roots of one number or two, as correlations are c / sqrt(a b): off by some units of the last bit; 0 where
- * one of the squares is 0.
- * Rounds: of a comparison, and 8 for up to 15 bits and 10 for up to 29; 1 more for the second root. Each square is
- * compared once, however many quotients it is in.
- * @param c of no larger magnitude than the product of its roots, whatever the data
- * @param squares none below 0; their fraction is twice c's where there is one root, and c's where there are two
- * @param places by root, which square is meant for each element of c
- * @param fraction of the result: 24 bits at most
+ * Divides c by one or two square roots, as in the correlation c / sqrt(a b). The result is within a few units
+ * in the last place, and 0 where a square is 0. Rounds: one comparison, plus 8 for up to 15 bits or 10 for up
+ * to 29, plus 1 for a second root. Each square is compared only once.
+ * @param c at most the product of its roots in magnitude, for all inputs
+ * @param squares nonnegative, with twice the fractional bits of c for one root, and the same for two
+ * @param places for each root, the index of the square that belongs to each element of c
+ * @param fraction fractional bits of the result, at most 24
  */
 export function overRoots(
 	c: Numbers,

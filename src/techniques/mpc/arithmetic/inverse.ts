@@ -2,16 +2,16 @@
 import { identity } from "./matrices.ts";
 import type { Numbers } from "./numbers.ts";
 
-/** Doublings of the correct bits after the first one. */
+/** The number of iterations after the first correct bit. Each doubles the precision. */
 const REFINEMENTS = 5;
 
 /**
- * The inverse of a symmetric matrix, by Newton's iteration X (2 I - A X) from the multiple of I that its largest
- * eigenvalue allows (Schulz 1933): each step squares what is left of the error in every eigenvalue.
- * Rounds: two for each doubling from the least to the largest eigenvalue, and 10. Openings: as many as rounds, times n^2.
- * @param matrix n x n, by rows
- * @param eigenvalues between which all of the matrix's are, whatever the data; the least above 0
- * @param bits behind the point of X and of A X; the matrix's own by default
+ * Inverts a symmetric matrix by the iteration X (2 I - A X), starting from I divided by the largest
+ * eigenvalue (Schulz 1933). Each step squares the remaining error. Rounds: 10, plus 2 per doubling from the
+ * smallest to the largest eigenvalue. Openings: n^2 per round.
+ * @param matrix n x n, row-major
+ * @param eigenvalues positive bounds on the eigenvalues that hold for all inputs
+ * @param bits fractional bits of X and of A X; by default those of the matrix
  */
 export function inverse(
 	matrix: Numbers,
@@ -23,7 +23,7 @@ export function inverse(
 	const { least, largest } = eigenvalues;
 	const shape = { rows: n, inner: n, columns: n };
 	const twice = identity(circuit, n, 2, bits.product);
-	// All matrices on the way are functions of the one, so that no element is beyond their largest eigenvalue.
+	// Every intermediate matrix is a polynomial in A, so its largest eigenvalue bounds its elements.
 	const most = 1.25 / least;
 	let result = identity(circuit, n, 1 / largest, bits.inverse);
 	for (let step = 0; step < Math.ceil(Math.log2(largest / least)) + REFINEMENTS; step++) {

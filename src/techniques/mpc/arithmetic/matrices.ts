@@ -1,4 +1,4 @@
-/** Matrices that are stored by rows in one vector. */
+/** Helpers for matrices stored row-major in one vector. */
 import type { CircuitBuilder } from "../circuitBuilder.ts";
 import { Numbers } from "./numbers.ts";
 

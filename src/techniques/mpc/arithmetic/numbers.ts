@@ -15,18 +15,18 @@ import { type CircuitBuilder, type Vector, WIDE_BITS } from "../circuitBuilder.t
 
 export type { Range };
 
-/** The field less a sign: what is neither truncated nor compared may use it all. */
+/** The usable bits of each field, for values that are neither truncated nor compared. */
 const FIELD_BITS = { p61: 60, p127: 126 } as const;
 /**
- * Truncation rounds up or down at random, and with many parties, whose shares of the randomness round one by one,
- * by some units more. A range leaves room for as many as there may ever be.
+ * Truncation is probabilistic, and its error grows with the number of parties, whose random shares are
+ * rounded separately. Ranges leave room for the worst case.
  */
 const ROUNDING_UNITS = 2n ** 14n;
 
 export class Numbers {
 	readonly circuit: CircuitBuilder;
 	readonly vector: Vector;
-	/** Bits behind the point. */
+	/** The number of fractional bits. */
 	readonly fraction: number;
 	/** In units of 2^-fraction. */
 	readonly range: Range;
@@ -45,13 +45,13 @@ export class Numbers {
 		this.range = range;
 	}
 
-	/** Public numbers, rounded to the fraction. */
+	/** Creates public numbers, rounded to `fraction` bits. */
 	static constant(circuit: CircuitBuilder, values: readonly number[], fraction = 0): Numbers {
 		const integers = values.map((value) => toUnits(value, fraction));
 		return new Numbers(circuit, circuit.constant(integers), fraction, rangeOf(integers));
 	}
 
-	/** One vector after another. @param parts of one fraction */
+	/** Concatenates vectors, aligned to the largest number of fractional bits. */
 	static join(parts: readonly Numbers[]): Numbers {
 		const [first] = parts;
 		const fraction = Math.max(...parts.map((part) => part.fraction));
@@ -68,7 +68,7 @@ export class Numbers {
 		return this.vector.length;
 	}
 
-	/** The sum, element by element; one number is added to each. */
+	/** Adds element-wise. A single number is broadcast. */
 	plus(other: Numbers | number): Numbers {
 		return this.#combined(other, 1n);
 	}
@@ -81,7 +81,7 @@ export class Numbers {
 		return this.scaled(-1n);
 	}
 
-	/** Times a public whole number. */
+	/** Multiplies by a public integer. */
 	scaled(factor: bigint): Numbers {
 		const { circuit, vector, fraction, range } = this;
 		return new Numbers(
@@ -93,8 +93,8 @@ export class Numbers {
 	}
 
 	/**
-	 * Times a public number, which is rounded to so many bits behind the point; the product has them all.
-	 * @param bits behind the factor's point
+	 * Multiplies by a public number, without truncating the product.
+	 * @param bits the fractional bits to which the factor is rounded
 	 */
 	timesPublic(factor: number, bits: number): Numbers {
 		const product = this.scaled(toUnits(factor, bits));
@@ -102,10 +102,11 @@ export class Numbers {
 	}
 
 	/**
-	 * The product, element by element; one number is multiplied with each.
-	 * 1 round, 1 opening an element; none where a factor is public and nothing is rounded.
-	 * @param fraction of the product; the larger one of the factors by default. What is beyond is rounded off.
-	 * @param magnitude of the product at most, where the program's author has shown less than follows from the factors
+	 * Multiplies element-wise; a single number is broadcast. Cost: 1 round and 1 opening per element, or
+	 * nothing if a factor is public and no bits are dropped.
+	 * @param fraction fractional bits of the product; by default the larger of the factors'
+	 * @param magnitude a bound on the product that the program's author has proven, if tighter than the factors
+	 *   imply
 	 */
 	times(
 		other: Numbers,
@@ -122,9 +123,9 @@ export class Numbers {
 	}
 
 	/**
-	 * The matrix product of this, rows x inner, and another, inner x columns, both by rows.
-	 * 1 round, 1 opening an element of the product.
-	 * @param magnitude as of {@link times}
+	 * Multiplies this matrix (rows x inner) by another (inner x columns), both row-major. Cost: 1 round, and 1
+	 * opening per element of the product.
+	 * @param magnitude as for {@link times}
 	 */
 	matrixTimes(
 		other: Numbers,
@@ -149,7 +150,7 @@ export class Numbers {
 		);
 	}
 
-	/** Sums of so many neighbours each; of all by default. */
+	/** Sums each `group` adjacent elements; by default all of them. */
 	sum(group = this.length): Numbers {
 		const { circuit, vector, fraction, range } = this;
 		const count = BigInt(group);
@@ -159,22 +160,25 @@ export class Numbers {
 		});
 	}
 
-	/** The elements at these places, in their order. */
+	/** Returns the elements at these indices. */
 	at(places: readonly number[]): Numbers {
 		return new Numbers(this.circuit, this.circuit.gather(this.vector, places), this.fraction, this.range);
 	}
 
-	/** From one place up to another. */
+	/** Returns the elements from index `from` up to, but not including, `to`. */
 	slice(from: number, to = this.length): Numbers {
 		return this.at(Array.from({ length: to - from }, (_, i) => from + i));
 	}
 
-	/** Each element so many times in a row. */
+	/** Repeats each element `times` times. */
 	repeated(times: number): Numbers {
 		return this.at(Array.from({ length: this.length * times }, (_, i) => Math.floor(i / times)));
 	}
 
-	/** More bits behind the point at no cost, or fewer: rounded at random to a neighbour, 1 round, 1 opening each. */
+	/**
+	 * Changes the number of fractional bits. Adding bits is free. Dropping them is a probabilistic truncation,
+	 * at 1 round and 1 opening per element.
+	 */
 	withFraction(fraction: number): Numbers {
 		const { circuit, vector, range } = this;
 		const shift = this.fraction - fraction;
@@ -200,12 +204,12 @@ export class Numbers {
 		});
 	}
 
-	/** The same integers with the point elsewhere: a product with a power of two at no cost. */
+	/** Moves the binary point, which multiplies by a power of two for free. */
 	asFraction(fraction: number): Numbers {
 		return new Numbers(this.circuit, this.vector, fraction, this.range);
 	}
 
-	/** The same numbers in a smaller range, which the program's author has shown them to be within whatever the data. */
+	/** Narrows the range. The claim is not checked: the program's author must prove it for all valid inputs. */
 	within(least: number, largest: number): Numbers {
 		const range = { least: toUnits(least, this.fraction), largest: toUnits(largest, this.fraction) };
 		return new Numbers(this.circuit, this.vector, this.fraction, {
@@ -238,13 +242,13 @@ export class Numbers {
 	}
 }
 
-/** Bits of the largest integers of a range, sign included. */
+/** Returns the bit length of a range's integers, including the sign. */
 export function signedBits({ least, largest }: Range): number {
 	const magnitude = larger(largest, -least - 1n);
 	return magnitude <= 0n ? 1 : magnitude.toString(2).length + 1;
 }
 
-/** @throws AlthingError `mpc.number_too_large` for what cannot be truncated or compared */
+/** @throws AlthingError `mpc.number_too_large` if the range is too wide to truncate or compare */
 export function requireRoom(range: Range): void {
 	const bits = signedBits(range);
 	if (bits > SIGNED_BITS) throw tooLarge(bits, SIGNED_BITS);
@@ -284,7 +288,7 @@ function rangeOf(values: readonly bigint[]): Range {
 const smaller = (a: bigint, b: bigint) => (a < b ? a : b);
 const larger = (a: bigint, b: bigint) => (a > b ? a : b);
 
-/** One number goes with each of the others. */
+/** Broadcasts a single number to the other operand's length. */
 function sameLength(a: Numbers, b: Numbers): readonly [Numbers, Numbers] {
 	if (a.length === b.length) return [a, b];
 	if (b.length === 1) return [a, b.repeated(a.length)];

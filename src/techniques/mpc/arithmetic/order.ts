@@ -7,9 +7,9 @@ import { type Bits, isAtLeast, isLess } from "./comparison.ts";
 import { Numbers } from "./numbers.ts";
 
 /**
- * Of each number its place in the order of its group, from 0; equal ones in the order that they stand in.
- * Rounds: of a comparison. Openings: n (n - 1) / 2 comparisons.
- * @param n numbers in a group, which stand side by side
+ * Returns each number's zero-based rank within its group; ties keep their order. Rounds: one comparison.
+ * Openings: n (n - 1) / 2 comparisons per group.
+ * @param n size of each group of adjacent numbers
  */
 export function ranks(x: Numbers, n: number): Numbers {
 	const { circuit, length } = x;
@@ -19,9 +19,9 @@ export function ranks(x: Numbers, n: number): Numbers {
 	if (pairs.length === 0) return Numbers.constant(circuit, [0]).repeated(length);
 	const starts = Array.from({ length: length / n }, (_, group) => group * n);
 	const side = (which: 0 | 1) => x.at(starts.flatMap((start) => pairs.map((pair) => start + pair[which])));
-	/** Of each pair, whether the later number comes first. */
+	/** Whether the later number of each pair sorts first. */
 	const swapped = isLess(side(1), side(0));
-	// A number comes after each that precedes it, unless swapped, and after each that follows it and is swapped.
+	// A rank is the index, minus the swapped pairs with earlier numbers, plus those with later ones.
 	const places = Array.from({ length: n }, (_, i) => i);
 	const effect = places.flatMap((i) => pairs.map(([j, k]) => (i === j ? 1 : i === k ? -1 : 0)));
 	const changes = pairwise(swapped, effect, n, pairs.length);
@@ -33,7 +33,7 @@ export function ranks(x: Numbers, n: number): Numbers {
 	return new Numbers(circuit, vector, 0, { least: 0n, largest: BigInt(n - 1) });
 }
 
-/** By group, each row of a public matrix times the group's vector. */
+/** Multiplies a public matrix by each group's vector. */
 function pairwise(x: Numbers, matrix: readonly number[], rows: number, inner: number): Numbers {
 	const columns = x.length / inner;
 	const transposed = x.at(
@@ -46,9 +46,9 @@ function pairwise(x: Numbers, matrix: readonly number[], rows: number, inner: nu
 }
 
 /**
- * Of each whole number the bits that are 1 at its own place alone, from 0 to n - 1.
- * Rounds: of a comparison of numbers up to n. Openings: few for each place, none for up to 16.
- * @param x at least 0 and below n
+ * Returns the one-hot encoding of each integer, with n bits. Rounds: one comparison of numbers up to n.
+ * Openings: a few per position, and none extra for n up to 16.
+ * @param x in [0, n)
  */
 export function marked(x: Numbers, n: number): Bits {
 	const { circuit, length } = x;
@@ -72,9 +72,9 @@ export function marked(x: Numbers, n: number): Bits {
 }
 
 /**
- * The numbers of each group at certain places of its order: the least, the median, all in order.
- * Rounds: of two comparisons, and 1. Openings: of {@link ranks} and {@link marked}, and 1 a result.
- * @param places in the order, from 0 to n - 1
+ * Returns order statistics of each group, such as the minimum or median. Rounds: two comparisons, plus 1.
+ * Openings: those of {@link ranks} and {@link marked}, plus 1 per result.
+ * @param places zero-based ranks
  */
 export function atRanks(x: Numbers, n: number, places: readonly number[]): Numbers {
 	const marks = marked(ranks(x, n), n);
@@ -84,7 +84,7 @@ export function atRanks(x: Numbers, n: number, places: readonly number[]): Numbe
 		Array.from({ length: x.length / n }, (_, group) => {
 			const chosen = marks.at(places.flatMap((place) => each.map((i) => (group * n + i) * n + place)));
 			const { circuit, vector, fraction } = chosen.matrixTimes(x.slice(group * n, (group + 1) * n), shape);
-			// One mark of each place is 1, so that each result is one of the numbers.
+			// Exactly one mark per rank is 1, so each result is one of the inputs.
 			return new Numbers(circuit, vector, fraction, x.range);
 		}),
 	);

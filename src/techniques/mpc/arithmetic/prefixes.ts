@@ -2,8 +2,8 @@
 import { Numbers } from "./numbers.ts";
 
 /**
- * The sum of each number with all before it. No rounds, no openings.
- * @param x in rows of n, which stand one after another
+ * Returns inclusive prefix sums, without interaction.
+ * @param x consecutive rows of length n
  */
 export function prefixSums(x: Numbers, n: number): Numbers {
 	const { circuit, vector, fraction } = prefixes(x, n, (later, earlier) => later.plus(earlier));
@@ -15,8 +15,8 @@ export function prefixSums(x: Numbers, n: number): Numbers {
 }
 
 /**
- * The product of each number with all before it. Rounds: log2 n, rounded up. Openings: n log2 n a row at most.
- * @param x in [0, 1], in rows of n, which stand one after another
+ * Returns inclusive prefix products. Rounds: ceil(log2 n). Openings: at most n log2 n per row.
+ * @param x values in [0, 1], in consecutive rows of length n
  */
 export function prefixProducts(x: Numbers, n: number): Numbers {
 	return prefixes(x, n, (later, earlier) => later.times(earlier, x.fraction, 1).within(-1, 1));

@@ -6,18 +6,22 @@ import { type Bits, isAtLeast } from "./comparison.ts";
 import { Numbers, signedBits } from "./numbers.ts";
 
 export interface Scaled {
-	/** The integer over 4^exponent, in [1/4, 1); of 0 what it is of 1. */
+	/** The integer divided by 4^exponent, in [1/4, 1). Zero is treated as 1. */
 	readonly mantissa: Numbers;
-	/** Exponents are 1 to this. */
+	/** Exponents range from 1 to this value. */
 	readonly largestExponent: number;
-	/** A public power of two of each number's exponent, e.g. 2^e; 0 for the number 0. No cost. @param power at least 0 */
+	/**
+	 * Returns 2^power(exponent) for each number, or 0 for the number 0, without interaction.
+	 * @param power a public, nonnegative function
+	 */
 	powerOfTwo(power: (exponent: number) => number): Numbers;
 }
 
 /**
- * Rounds: those of a comparison, and 1. Openings a number: of a comparison, and a third of one for each two bits.
- * @param x whole numbers, none below 0, below 2^62
- * @param fraction of the mantissa
+ * Rounds: one comparison, plus 1. Openings per number: one comparison, plus a third of one for every two
+ * bits.
+ * @param x integers in [0, 2^62)
+ * @param fraction fractional bits of the mantissa
  */
 export function scaled(x: Numbers, fraction: number): Scaled {
 	const { circuit, length } = x;
@@ -28,7 +32,7 @@ export function scaled(x: Numbers, fraction: number): Scaled {
 		passed.at(Array.from({ length }, (_, place) => place * largestExponent + i)),
 	);
 	const always = Numbers.constant(circuit, [1]).repeated(length);
-	/** A sum over what the power changes by at each threshold that a number has passed. */
+	/** Adds up the increments of the power at each threshold that a number reaches. */
 	const powerOfTwo = (power: (exponent: number) => number, first: Bits): Numbers => {
 		const powers = thresholds.map((_, i) => 2n ** BigInt(power(i + 1)));
 		const changes = others.map((bit, i) => [bit.vector, powers[i + 1]! - powers[i]!] as const);

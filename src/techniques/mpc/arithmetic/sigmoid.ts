@@ -1,22 +1,23 @@
 /** Polynomial approximations of the sigmoid, for training under MPC. */
 import type { Numbers } from "./numbers.ts";
 
-/** Where the polynomial stands for the sigmoid. */
+/** The polynomial approximates the sigmoid for |z| up to this value. */
 export const SIGMOID_RANGE = 8;
-/** Of the polynomial's coefficients. */
+/** The fractional bits of the polynomial's coefficients. */
 const COEFFICIENT_BITS = 12;
 
 /**
- * 1 / (1 + exp(-z)) for z in [-8, 8], by the polynomial of degree 3 that is nearest to it there in the mean square,
- * which differs by 0.115 at most (Kim et al. 2018 train with it on encrypted records):
- * 1/2 + 1.20096 (z / 8) - 0.81562 (z / 8)^3. Beyond [-8, 8] it turns around and leaves [0, 1].
- * Rounds: 2. Openings: 2 an element.
+ * Approximates the sigmoid on [-8, 8] by its least-squares cubic, 1/2 + 1.20096 (z / 8) - 0.81562 (z / 8)^3
+ * (Kim et al. 2018). The error is at most 0.115. Outside that interval the cubic turns around and leaves [0,
+ * 1]. Rounds: 2. Openings: 2 per element.
  */
 export function sigmoid(z: Numbers): Numbers {
 	return sigmoidWithSlope(z).value;
 }
 
-/** The same, with its derivative at z: 1 opening more, 1 round later than the square. */
+/**
+ * Like {@link sigmoid}, with the derivative at z. That takes 1 more opening, in the round after the square.
+ */
 export function sigmoidWithSlope(z: Numbers): { readonly value: Numbers; readonly slope: () => Numbers } {
 	const { fraction } = z;
 	const share = z.asFraction(fraction + 3);
@@ -33,7 +34,7 @@ export function sigmoidWithSlope(z: Numbers): { readonly value: Numbers; readonl
 	};
 }
 
-/** What the polynomial and its derivative are at most for scores up to a magnitude of at least 8. */
+/** Bounds the polynomial and its derivative for scores up to `magnitude`, which is at least 8. */
 export function sigmoidBounds(magnitude: number): { readonly value: number; readonly slope: number } {
 	return {
 		value: 0.5 + 0.1502 * magnitude + 0.0016 * magnitude ** 3,
@@ -42,17 +43,17 @@ export function sigmoidBounds(magnitude: number): { readonly value: number; read
 }
 
 /**
- * Lengths that scores are folded to, one after the other: u - 4/27 u^3 / d^2 is at most d for u up to 2 d, above 0.8 d for
- * u from d on, and nearly u where that is small (Cheon, Kim and Park 2022).
+ * The successive bounds d to which scores are folded. u - 4/27 u^3 / d^2 is at most d for u up to 2 d, above
+ * 0.8 d for u from d to 2 d, and close to u for small u (Cheon, Kim and Park 2022).
  */
 const FOLDS = [128, 64, 32, 16, 8, 5];
-/** Scores that are folded whole. */
+/** The largest score that the folding handles. */
 export const WIDE_RANGE = 256;
 
 /**
- * The sigmoid for scores of any size that training comes to, within 0.011 for z in [-256, 256]: scores are folded into
- * [-5, 5], where they stay on their side, and a polynomial of degree 5 does the rest. A tenth of what comparisons cost.
- * Rounds: 15. Openings: 15 an element.
+ * Approximates the sigmoid to within 0.011 on [-256, 256], at a tenth of the cost of comparisons. Scores are
+ * folded into [-5, 5], preserving their sign, and then passed through a quintic. Rounds: 15. Openings: 15 per
+ * element.
  */
 export function wideSigmoid(z: Numbers): Numbers {
 	const { fraction } = z;

@@ -12,7 +12,7 @@ export class Client {
 	readonly #place: number;
 	readonly #threshold: number;
 
-	/** @param place behind those of the parties */
+	/** @param place the client's index, after those of the computing parties */
 	constructor(circuit: Circuit, place: number, threshold: number) {
 		this.#circuit = circuit;
 		this.#place = place;
@@ -25,8 +25,8 @@ export class Client {
 	}
 
 	/**
-	 * @param told by party its shares of the random numbers that hide the inputs
-	 * @returns what every party is to get: the inputs less these numbers
+	 * @param told each party's shares of the input masks
+	 * @returns the masked inputs, to be sent to every party
 	 * @throws AlthingError `mpc.wrong_share`, `mpc.malformed`, `mpc.bad_input`
 	 */
 	share(told: readonly Uint8Array[], inputs: Readonly<Record<string, Float64Array>>): Uint8Array {

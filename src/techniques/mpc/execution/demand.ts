@@ -6,16 +6,16 @@ import { type Circuit, MAX_PARTIES_WITH_INTEGERS } from "../circuit.ts";
 import { allInputs, BITS_PER_CHECK, checkedBits, clientsOf, sharedElements } from "./inputs.ts";
 import { type Schedule, scheduleOf } from "./schedule.ts";
 
-/** Beyond it dealing costs less than expanding so many keys for each element. */
+/** With more parties, dealing is cheaper than expanding all keys for each element. */
 const MAX_PARTIES_WITH_KEYS = 10;
-/** Elements that one check of products takes, however many there are, and those that coins do. */
+/** The random elements consumed by one product check of any size, and by coin tossing. */
 const CHECK = 1024;
 const COINS = 32;
 
 export function expandsKeys(circuit: Circuit, schedule?: Schedule): boolean {
 	const { parties } = circuit;
 	if (parties <= MAX_PARTIES_WITH_KEYS || needsIntegers(circuit, schedule)) return true;
-	// Inputs of others are many, and what hides them costs a committee nothing that way.
+	// Input clients need many masks, which cost a committee no messages when expanded from keys.
 	return parties <= MAX_PARTIES_WITH_INTEGERS && clientsOf(circuit) > 0;
 }
 
@@ -28,7 +28,9 @@ function needsIntegers(circuit: Circuit, { layers } = scheduleOf(circuit)): bool
 	);
 }
 
-/** Elements that a party sends to have dealt what a circuit takes; none where keys are expanded. */
+/**
+ * Returns the number of elements that a party sends to deal a circuit's randomness; 0 if keys are expanded.
+ */
 export function sentForDealing(circuit: Circuit, schedule: Schedule): number {
 	if (expandsKeys(circuit, schedule)) return 0;
 	const { parties } = circuit;
@@ -36,7 +38,7 @@ export function sentForDealing(circuit: Circuit, schedule: Schedule): number {
 	return Math.ceil(demandOf(circuit, schedule) / dealing) * (parties - 1);
 }
 
-/** Random elements that a circuit takes, with its checks. */
+/** Returns the number of random elements that a circuit and its checks consume. */
 export function demandOf(circuit: Circuit, { preparations, remasked }: Schedule): number {
 	const { instructions, lengths } = circuit;
 	const inputs = allInputs(circuit);

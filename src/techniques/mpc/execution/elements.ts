@@ -1,9 +1,9 @@
 /** Splits, joins and reorders vectors of field elements, each `words` 64-bit words long. */
 
-/** Elements at these places, in their order. */
+/** Returns the elements at these indices. */
 export function gathered(vector: BigUint64Array, words: 1 | 2, places: readonly number[]): BigUint64Array {
 	const result = new BigUint64Array(places.length * words);
-	// 64-bit words would each be made an object on the way.
+	// Copying 64-bit words would allocate a BigInt for each.
 	const from = new Uint32Array(vector.buffer, vector.byteOffset, 2 * vector.length);
 	const to = new Uint32Array(result.buffer);
 	const digits = 2 * words;
@@ -13,7 +13,7 @@ export function gathered(vector: BigUint64Array, words: 1 | 2, places: readonly 
 	return result;
 }
 
-/** One vector after another. */
+/** Concatenates vectors. */
 export function joined(parts: readonly BigUint64Array[]): BigUint64Array {
 	const result = new BigUint64Array(parts.reduce((sum, { length }) => sum + length, 0));
 	let at = 0;
@@ -24,7 +24,7 @@ export function joined(parts: readonly BigUint64Array[]): BigUint64Array {
 	return result;
 }
 
-/** A vector in parts as long as these. */
+/** Splits a vector into parts with the lengths of `like`. */
 export function cutLike(
 	vector: BigUint64Array,
 	like: readonly Pick<BigUint64Array, "length">[],

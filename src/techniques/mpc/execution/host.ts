@@ -13,38 +13,41 @@ import { type Computed, Party, type SharedVector } from "./party.ts";
 import { clientsTurnOf } from "./randomness.ts";
 import { areSquares } from "./squares.ts";
 
-/** What a party does next. */
+/** A party's next action. */
 export type Turn =
-	/** By place. */
+	/** Messages by recipient index. */
 	| { readonly kind: "speak"; readonly messages: readonly Uint8Array[] }
-	/** Of an organization that computes nothing: it waits for what the parties tell it in this turn. */
+	/** An input client waits for its masks, which arrive in this turn. */
 	| { readonly kind: "listen"; readonly turn: number }
-	/** Its last word, to every party; none where the stage wants nothing of it. */
+	/** An input client's final message to every party; empty if the stage needs no input from it. */
 	| { readonly kind: "shared"; readonly messages: readonly Uint8Array[] }
-	/** All is prepared: {@link PartyHost.share} takes these vectors, by name with their lengths. */
+	/** Preprocessing is done. {@link PartyHost.share} expects vectors with these names and lengths. */
 	| { readonly kind: "inputs"; readonly wanted: ReadonlyMap<string, number> }
 	| {
 			readonly kind: "computed";
 			readonly state: Uint8Array;
 			readonly common: Uint8Array;
-			/** Places of those who sent wrong shares, which made no difference. */
+			/** Indices of parties whose wrong shares were corrected. */
 			readonly liars?: readonly number[];
 	  };
 
-/** One participant's work in a program, whatever its protocol is. */
+/** One participant's side of a computation, under any of the protocols. */
 export interface ComputingHost {
-	/** @param state that the stage before left @throws AlthingError `mpc.*` */
+	/**
+	 * @param state the previous stage's state
+	 * @throws AlthingError `mpc.*`
+	 */
 	begin(stage: number, context: Uint8Array, state?: Uint8Array): Turn | Promise<Turn>;
-	/** @param received by place, the own message as it was */
+	/** @param received messages by party index, including this party's own */
 	hear(received: readonly Uint8Array[]): Turn | Promise<Turn>;
-	/** Goes on with what this party brings. */
+	/** Continues with this party's inputs. */
 	share(inputs: Readonly<Record<string, Float64Array>>): Turn | Promise<Turn>;
-	/** What others need to read a stage's outputs, by the place of whom it is for. */
+	/** Returns this party's shares of a stage's outputs, by recipient index. */
 	disclose(stage: number, state: Uint8Array): readonly Uint8Array[];
 	/**
-	 * What this party learns from a stage.
-	 * @param state that it left here; undefined where this is none of the parties
-	 * @param received what everybody disclosed, by place; nothing of who has not, where it can be done without
+	 * Reconstructs the outputs that this party learns from a stage.
+	 * @param state the stage's stored state; undefined for an input client
+	 * @param received disclosed shares by party index; empty for missing ones that are not required
 	 * @throws AlthingError `mpc.*`
 	 */
 	open(
@@ -67,16 +70,16 @@ export class PartyHost implements ComputingHost {
 	readonly #participants: number;
 	readonly #ring: ProductRing | undefined;
 	#current: Party | undefined;
-	/** Where this is none of the parties: what they told it. */
+	/** For an input client: the mask shares that it received. */
 	#told: readonly Uint8Array[] = [];
 	#client: Client | undefined;
 	#exchange: Exchange<Computed | undefined> | undefined;
 
 	/**
 	 * @param circuits by stage
-	 * @param party place; behind those of the parties for who only shares inputs, or learns outputs
-	 * @param participants all of them
-	 * @param ring of two parties, where `ringFor` gives one
+	 * @param party this participant's index; input clients and pure recipients follow the computing parties
+	 * @param participants the total number of participants
+	 * @param ring for two parties, if `ringFor` returns one
 	 */
 	constructor(
 		circuits: readonly Circuit[],
@@ -92,10 +95,13 @@ export class PartyHost implements ComputingHost {
 		this.#ring = ring;
 	}
 
-	/** @param state that the stage before left @throws AlthingError `mpc.*` */
+	/**
+	 * @param state the previous stage's state
+	 * @throws AlthingError `mpc.*`
+	 */
 	begin(stage: number, context: Uint8Array, state?: Uint8Array): Turn {
 		const circuit = this.#circuit(stage);
-		// An attempt that was given up gives its keys back.
+		// Free the keys of an abandoned attempt.
 		this.#exchange?.return(undefined);
 		if (this.#party >= circuit.parties) {
 			this.#client = new Client(circuit, this.#party, this.#threshold);
@@ -110,7 +116,7 @@ export class PartyHost implements ComputingHost {
 		return this.#step(this.#exchange.next());
 	}
 
-	/** @param received by place, the own message as it was */
+	/** @param received messages by party index, including this party's own */
 	hear(received: readonly Uint8Array[]): Turn {
 		if (this.#client !== undefined) {
 			this.#told = received;
@@ -120,7 +126,7 @@ export class PartyHost implements ComputingHost {
 		return this.#step(this.#exchange.next(received));
 	}
 
-	/** Goes on with what this party shares. */
+	/** Continues with this party's inputs. */
 	share(inputs: Readonly<Record<string, Float64Array>>): Turn {
 		if (this.#client !== undefined) {
 			const message = this.#client.share(this.#told, inputs);
@@ -143,7 +149,7 @@ export class PartyHost implements ComputingHost {
 		return Array.from({ length: this.#participants }, (_, place) => {
 			if (!isCurrent) return new Uint8Array();
 			const vectors = outputsFor(circuit, place).map((name) => outputs[name] as SharedVector);
-			// Only the parties know what is known of a vector.
+			// Only the computing parties have a vector's public part.
 			const shares = vectors.map(({ known, hidden }) =>
 				place < circuit.parties ? hidden : field.add(known, hidden),
 			);
@@ -152,9 +158,9 @@ export class PartyHost implements ComputingHost {
 	}
 
 	/**
-	 * What this party learns from a stage.
-	 * @param state that it left here; undefined where this is none of the parties
-	 * @param received everybody's shares, by place; an empty one counts as wrong
+	 * Reconstructs the outputs that this party learns from a stage.
+	 * @param state the stage's stored state; undefined for an input client
+	 * @param received shares by party index; an empty one counts as wrong
 	 * @throws AlthingError `mpc.wrong_share`, `mpc.malformed`, `mpc.earlier_version`
 	 */
 	open(stage: number, state: Uint8Array | undefined, received: readonly Uint8Array[]): Uint8Array {
@@ -200,7 +206,7 @@ export class PartyHost implements ComputingHost {
 	}
 }
 
-/** Those that a party learns, in order. */
+/** Returns the sorted names of the outputs that a party learns. */
 function outputsFor({ outputs }: Circuit, place: number): string[] {
 	return Object.keys(outputs)
 		.sort()
@@ -231,7 +237,7 @@ function encodedState({ kept, outputs }: Computed): Uint8Array {
 	return encodeCanonical({ kept: bytes(kept), outputs: bytes(outputs) });
 }
 
-/** @throws AlthingError `mpc.lost_state` for bytes that are no such state */
+/** @throws AlthingError `mpc.lost_state` if the bytes are not a valid state */
 function vectorsIn(field: Field, state: Uint8Array, part: "kept" | "outputs"): Record<string, SharedVector> {
 	try {
 		const read = (bytes: Uint8Array) => field.decode(bytes, bytes.length / (8 * field.words));

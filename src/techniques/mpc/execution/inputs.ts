@@ -5,7 +5,7 @@ import { type Circuit, checksInputs, type Range, type Register } from "../circui
 import { bitWeights, encodeBits } from "./inputBits.ts";
 
 export interface CircuitInput {
-	/** Place of its owner. */
+	/** The owner's index. */
 	readonly party: number;
 	readonly name: string;
 	readonly register: Register;
@@ -50,7 +50,7 @@ export function checkedBits(circuit: Circuit): number {
 	return sharedElements(allInputs(circuit).filter(({ range }) => range !== undefined));
 }
 
-/** Organizations that share inputs and compute nothing: their places follow those of the parties. */
+/** Returns the number of input clients. Their indices follow those of the computing parties. */
 export function clientsOf({ instructions, parties }: Circuit): number {
 	return instructions.reduce(
 		(clients, one) => (one.op === "input" ? Math.max(clients, one.party + 1 - parties) : clients),
@@ -58,7 +58,7 @@ export function clientsOf({ instructions, parties }: Circuit): number {
 	);
 }
 
-/** Of what organizations share: whole numbers below 2^53, and their sign. */
+/** Inputs are integers below 2^53, plus a sign. */
 const INPUT_BITS = 54;
 
 /**
@@ -70,17 +70,17 @@ export function bitsToHide({ range, sharedLength }: CircuitInput): number {
 }
 
 /**
- * How inputs travel, less what hides them: as integers of so many bits, which is less than a field's elements take.
- * @throws AlthingError `crypto.bad_length` when bytes are not as many as the elements take
+ * Encodes masked inputs as fixed-width integers, which are shorter than field elements.
+ * @throws AlthingError `crypto.bad_length` if the number of bytes does not match
  */
 export class InputEncoding {
 	readonly #field: Field;
-	/** Of an input. */
+	/** The bytes per input. */
 	readonly #bytes: number;
-	/** What makes all of them positive. */
+	/** An offset that makes all values nonnegative. */
 	readonly #offset: bigint;
 
-	/** @param bits sign included; all of an element where left out */
+	/** @param bits including the sign; a whole field element if absent */
 	constructor(field: Field, bits?: number) {
 		const whole = 8 * field.words;
 		this.#field = field;
@@ -112,7 +112,7 @@ export class InputEncoding {
 	}
 }
 
-/** Little-endian numbers of so many bytes as ones of more, or of fewer. */
+/** Pads or truncates little-endian integers from `from` bytes to `to` bytes each. */
 function resized(numbers: Uint8Array, from: number, to: number): Uint8Array {
 	if (from === to) return numbers;
 	const count = numbers.length / from;

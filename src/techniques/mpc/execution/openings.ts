@@ -16,14 +16,15 @@ import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { joined } from "./elements.ts";
 
 /**
- * A computation among parties that speak in turns: it yields what each party is to get, by place, and is resumed with
- * what each has sent; the own one comes back as it was.
+ * An interactive computation. It yields its messages by recipient index, and is resumed with the messages
+ * from all parties, including its own.
  */
 export type Exchange<Result> = Generator<readonly Uint8Array[], Result, readonly Uint8Array[]>;
 
 /**
- * Somebody did not do what all agreed on; the computation is over, and nothing was opened that depends on it.
- * @param places of those who certainly did it, as far as that can be told
+ * Creates the error that aborts a computation after a protocol violation. Nothing that depends on the
+ * violation was opened.
+ * @param places indices of the responsible parties, if they can be identified
  */
 export function cheating(code: string, what: string, places: readonly number[]): AlthingError {
 	const who =
@@ -31,9 +32,12 @@ export function cheating(code: string, what: string, places: readonly number[]):
 	return new AlthingError(`mpc.${code}`, `The MPC computation was aborted: ${who} ${what}.`, { places });
 }
 
-/** Among more parties each adds up a part of the products for all: two elements are sent in place of one to each party. */
+/**
+ * With more parties, each one sums a slice of the products and broadcasts it. That takes two elements per
+ * product instead of one per party.
+ */
 const MAX_ADDING_ALL = 16;
-/** Of the products that are opened at once: fewer are not worth the second message. */
+/** Smaller batches of products are not worth the extra round. */
 const MIN_PARTED = 1024;
 
 /** Elements that a party sends to open one product among many. */
@@ -41,16 +45,16 @@ export function sentForProduct(parties: number): number {
 	return parties > MAX_ADDING_ALL ? 2 : parties - 1;
 }
 
-/** Shares of random numbers, and what opens products. */
+/** Provides random shares, and additive shares for opening products. */
 export type Sharing = Pick<PseudorandomSharing, "random" | "summands">;
 
 export class Openings {
 	readonly #field: Field;
 	readonly #own: Parties;
 	readonly #sharing: Sharing;
-	/** Hash of all that was opened and is not proven by itself. */
+	/** A hash of all openings that are not self-verifying. */
 	#transcript: Uint8Array;
-	/** Places of those whose wrong shares made no difference. */
+	/** Indices of parties whose wrong shares were corrected. */
 	readonly liars = new Set<number>();
 
 	constructor(field: Field, own: Parties, sharing: Sharing, context: Uint8Array) {
@@ -67,8 +71,8 @@ export class Openings {
 	}
 
 	/**
-	 * The products, which may be wrong: see {@link agree}.
-	 * @param shares of degree 2 `threshold`: products of two shares, or sums of such
+	 * Opens products without verifying them; see {@link agree}.
+	 * @param shares of degree 2 `threshold`: products of two shares, or sums of these
 	 */
 	*openProducts(shares: BigUint64Array): Exchange<BigUint64Array> {
 		const field = this.#field;
@@ -83,7 +87,10 @@ export class Openings {
 		return opened;
 	}
 
-	/** Everybody adds up one part of the products, and tells all. @param own summands; undefined where there are enough others */
+	/**
+	 * Each party sums one slice of the products and broadcasts it.
+	 * @param own this party's additive shares; undefined if they are not needed
+	 */
 	*#addedInParts(own: BigUint64Array | undefined, length: number): Exchange<BigUint64Array> {
 		const field = this.#field;
 		const { parties, party } = this.#own;
@@ -105,14 +112,14 @@ export class Openings {
 		return others.reduce((sum, summand) => this.#field.add(sum, summand), first);
 	}
 
-	/** Everybody must have seen the same. */
+	/** Adds bytes to the transcript, which must match at all parties. */
 	note(bytes: Uint8Array): void {
 		this.#transcript = hashFields("althing/mpc-transcript/1", this.#transcript, bytes);
 	}
 
 	/**
-	 * Compares what was noted, and tosses coins that nobody knew before everything noted was fixed.
-	 * @returns 32 bytes to expand
+	 * Compares transcripts, and tosses coins that were unpredictable until the transcript was fixed.
+	 * @returns a 32-byte seed
 	 * @throws AlthingError `mpc.equivocation`, `mpc.wrong_share`
 	 */
 	*agree(): Exchange<Uint8Array> {
@@ -125,7 +132,7 @@ export class Openings {
 			equalBytes(message.subarray(0, transcript.length), transcript) ? [] : [place],
 		);
 		if (others.length > 0)
-			// Who saw something else was lied to or lies: a majority of equal views leaves the others to blame.
+			// A party with a different transcript may be the victim or the cheater, so none is named.
 			throw cheating(
 				"equivocation",
 				"sent different messages to different parties, or is computing something else",
@@ -169,9 +176,10 @@ export function decodedFrom(
 }
 
 /**
- * What parties sent of a vector; undefined for what is no share, where the vector can be told without it.
- * @param degree as many as may be corrupt
- * @throws AlthingError `mpc.malformed` where every share is needed
+ * Decodes each party's shares. A malformed one becomes undefined if the vector can be reconstructed without
+ * it.
+ * @param degree the number of parties that may be corrupt
+ * @throws AlthingError `mpc.malformed` if every share is needed
  */
 export function sharesFrom(
 	field: Field,
@@ -189,18 +197,18 @@ export function sharesFrom(
 	});
 }
 
-/** So many shares that fit determine a vector: more of them are honest ones than its degree. */
+/** The number of consistent shares that determine a vector: more than `degree` of them are honest. */
 function sharesNeeded(parties: number, degree: number): number {
 	return Math.min(parties, 2 * degree + 1);
 }
 
 /**
- * The vector that shares are of. Wrong ones make no difference where parties are more than three times as many as may be
- * corrupt: another polynomial through all honest shares but `degree` of them, and through all others, lacks that many.
- * @param shares of all parties, by place; undefined counts as a wrong one
- * @param degree as many as may be corrupt
- * @param liars takes the places of those whose shares made no difference
- * @throws AlthingError `mpc.wrong_share` where others are of no polynomials of that degree
+ * Reconstructs a vector. Wrong shares are corrected if there are more than 3 `degree` parties. A false
+ * polynomial fits at most `degree` honest and `degree` corrupt shares, so it never reaches 2 `degree` + 1.
+ * @param shares by party index; undefined counts as wrong
+ * @param degree the number of parties that may be corrupt
+ * @param liars collects the indices of parties whose shares were corrected
+ * @throws AlthingError `mpc.wrong_share` if too few shares are consistent
  */
 export function openedFrom(
 	field: Field,

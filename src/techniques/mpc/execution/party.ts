@@ -24,7 +24,7 @@ import { agreeOnRandomness, type Randomness } from "./randomness.ts";
 import { type Opening, type Schedule, scheduleOf } from "./schedule.ts";
 import { Vectors } from "./vectors.ts";
 
-/** A vector on shares: its parts add up to the vector. */
+/** A secret-shared vector, as the sum of a public and a shared part. */
 export interface SharedVector {
 	/** The same for all parties. */
 	readonly known: BigUint64Array;
@@ -34,32 +34,35 @@ export interface SharedVector {
 
 export interface StageRun {
 	readonly circuit: Circuit;
-	/** Own place. */
+	/** This party's index. */
 	readonly party: number;
-	/** Corrupt parties that learn nothing together, and are found out when they cheat: fewer than half. */
+	/** The number of parties that may be corrupt. */
 	readonly threshold: number;
 	/** 32 bytes that bind everything to one attempt at one stage of one job: the same for all, never used before. */
 	readonly context: Uint8Array;
-	/** By name: what the stage before kept. */
+	/** The vectors kept by the previous stage, by name. */
 	readonly kept: Readonly<Record<string, SharedVector>>;
-	/** Of two parties, where {@link ringFor} gives one. */
+	/** For two parties, if {@link ringFor} returns one. */
 	readonly ring?: ProductRing | undefined;
 }
 
-/** What two parties multiply with, where one of their circuits has many products: takes some seconds the first time. */
+/**
+ * Loads the encryption ring if two parties have a circuit with many products. The first call takes a few
+ * seconds.
+ */
 export async function ringFor(circuits: readonly Circuit[]): Promise<ProductRing | undefined> {
 	const circuit = circuits.find((one) => one.parties === 2 && needsEncryption(one));
 	if (circuit === undefined) return undefined;
 	return ProductRing.open(FIELDS[circuit.field]);
 }
 
-/** What a party holds after a stage. */
+/** A party's state after a stage. */
 export interface Computed {
 	readonly kept: Readonly<Record<string, SharedVector>>;
 	readonly outputs: Readonly<Record<string, SharedVector>>;
 	/** SHA-256 of all known parts. */
 	readonly common: Uint8Array;
-	/** Places of those who sent wrong shares, which made no difference. */
+	/** Indices of parties whose wrong shares were corrected. */
 	readonly liars: readonly number[];
 }
 
@@ -141,7 +144,7 @@ export class Party {
 		return { ...computed, common, liars: [...this.#randomness.openings.liars] };
 	}
 
-	/** All hidden parts that are random numbers, in an order that is the same for all. */
+	/** Draws all random hidden parts, in the same order at every party. */
 	#drawHiddenParts(): void {
 		const vectors = this.#vectors;
 		for (const { register, range } of this.#inputs) {

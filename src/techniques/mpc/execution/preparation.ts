@@ -10,34 +10,37 @@ import { requireBits } from "./inputChecks.ts";
 import { cheating, type Exchange, type Openings, type Sharing } from "./openings.ts";
 import { checkProducts, type MatrixShape, type Product } from "./productCheck.ts";
 
-/** Own shares of what is to be multiplied, element by element or as matrices. */
+/** This party's shares of the factors of an element-wise or matrix product. */
 export interface Factors {
 	readonly left: BigUint64Array;
 	readonly right: BigUint64Array;
 	readonly shape?: MatrixShape | undefined;
 }
 
-/** One of what a round prepares. */
+/** One item of a preprocessing round. */
 export interface Draft {
 	readonly register: Register;
-	/** Of elements that come out. */
+	/** The number of output elements. */
 	readonly length: number;
 	/** Undefined for random bits. */
 	readonly factors: Factors | undefined;
 }
 
 export interface Preparation {
-	/** @returns by draft the own shares of its bits, or of the product */
+	/** @returns this party's shares of each draft's bits or product */
 	make(drafts: readonly Draft[]): Exchange<readonly BigUint64Array[]>;
-	/** Nothing that was made is used before this is over. @throws AlthingError `mpc.wrong_product` */
+	/**
+	 * Verifies the preprocessed values, which must not be used before.
+	 * @throws AlthingError `mpc.wrong_product`
+	 */
 	check(): Exchange<void>;
 	/** The bit check of inputChecks.ts. @throws AlthingError `mpc.bad_input`, `mpc.wrong_product` */
 	requireBits(bits: readonly BigUint64Array[], coins: Uint8Array): Exchange<void>;
-	/** Gives back what only {@link make} needs, whether or not all is made. */
+	/** Frees the resources of {@link make}, whether or not preprocessing finished. */
 	free(): void;
 }
 
-/** By an honest majority, of which each round takes one message. */
+/** Preprocessing with an honest majority, at one message per round. */
 export class OpenedPreparation implements Preparation {
 	readonly #field: Field;
 	readonly #openings: Openings;
@@ -54,7 +57,7 @@ export class OpenedPreparation implements Preparation {
 		const field = this.#field;
 		const masked = drafts.map(({ length, factors }) => {
 			const random = this.#sharing.random(length);
-			// A bit is made of a number whose square is known.
+			// A random bit is derived from a secret value whose square is opened.
 			return factors === undefined
 				? { left: random, right: random, shape: undefined, mask: undefined }
 				: { ...factors, mask: random };

@@ -12,7 +12,7 @@ import type { Field } from "../../../../crypto/mpc/fields/field.ts";
 import { joined } from "./elements.ts";
 import { cheating, type Exchange, type Openings, type Sharing } from "./openings.ts";
 
-/** Of the first fold, and of the last ones: each block costs two products for every element that is left. */
+/** The block counts of the first and last folds. Each block costs two products per remaining element. */
 const FEWEST_BLOCKS = 8;
 const MAX_BLOCKS = 64;
 
@@ -22,7 +22,7 @@ export interface MatrixShape {
 	readonly columns: number;
 }
 
-/** Shares of degree `threshold`: of two factors, and of what is to be their product, element by element or as matrices. */
+/** Shares of degree `threshold` of two factors and their claimed element-wise or matrix product. */
 export interface Product {
 	readonly left: BigUint64Array;
 	readonly right: BigUint64Array;
@@ -97,7 +97,7 @@ export function* checkProducts(
 	}
 }
 
-/** All products, each times random factors that follow from the coins, as one inner product. */
+/** Compresses all products into one inner product, with random weights derived from the coins. */
 function asOne(products: readonly Product[], field: Field, coins: Uint8Array): InnerProduct {
 	const parts = products.map(({ left, right, product, shape }, i): InnerProduct => {
 		if (shape === undefined) {

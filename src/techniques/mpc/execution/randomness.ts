@@ -31,33 +31,33 @@ import { PairPreparation } from "./pairs/pairPreparation.ts";
 import { OpenedPreparation, type Preparation } from "./preparation.ts";
 import type { Schedule } from "./schedule.ts";
 
-/** Turns before they agree on keys, or on what was dealt. */
+/** The number of turns that key agreement or dealing takes. */
 const CLIENTS_TURN = { expanded: 2, dealt: 4 };
 
-/** In which organizations that compute nothing are told what hides their inputs; they answer in the next one. */
+/** Returns the turn in which input clients receive their masks. They answer in the next one. */
 export function clientsTurnOf(circuit: Circuit): number {
 	return CLIENTS_TURN[expandsKeys(circuit) ? "expanded" : "dealt"];
 }
 
 export interface Randomness {
 	readonly sharing: Pick<PseudorandomSharing, "random" | "summands">;
-	/** Bounded integers, and what truncates; undefined among too many parties. */
+	/** Bounded random integers and truncation masks; undefined if randomness is dealt. */
 	readonly integers: Pick<PseudorandomSharing, "integers" | "truncation"> | undefined;
 	readonly openings: Openings;
 	readonly preparation: Preparation;
 	/** The wire encoding of an input less its masks. */
 	encodingOf(input: CircuitInput): InputEncoding;
-	/** By input: the own shares of a random vector that its owner knows. */
+	/** Returns this party's shares of an input's mask, which the input's owner knows. */
 	maskShares(register: Register): BigUint64Array;
-	/** Of an own input: that vector. */
+	/** Returns the mask of one of this party's own inputs. */
 	maskValues(register: Register): BigUint64Array;
-	/** What organizations said that share inputs and compute nothing, by their place after the parties'. */
+	/** The masked inputs of the input clients, in index order. */
 	readonly clients: readonly Uint8Array[];
 }
 
 /**
- * @param context 32 bytes that were never used before
- * @param ring of two parties, where they need it
+ * @param context 32 fresh bytes
+ * @param ring for two parties, if they need one
  * @throws AlthingError `mpc.*`
  */
 export function* agreeOnRandomness(
@@ -113,7 +113,7 @@ function keysFrom(...agreement: Parameters<typeof agreeOnKeys>): SetKeys {
 	}
 }
 
-/** No key is anybody else's, so that none has to be agreed on. */
+/** With two parties, no key is shared, so there is no key agreement. */
 function betweenTwo(
 	field: Field,
 	own: Parties,
@@ -135,7 +135,7 @@ function betweenTwo(
 	};
 }
 
-/** By input of a party: what hides it; integers where the field has room for them. */
+/** Returns the mask of each computing party's input: bounded integers if the field has room for them. */
 function masksFrom(
 	sharing: PseudorandomSharing,
 	field: Field,
@@ -161,8 +161,9 @@ function hasRoom({ name }: Field): boolean {
 }
 
 /**
- * Organizations outside are told random numbers, and answer with their inputs less these: in turns {@link clientsTurnOf}
- * and the next. A turn's messages go on behind the parties' where others have a part in it; what is empty is awaited.
+ * Sends input clients their masks in turn {@link clientsTurnOf}, and receives their masked inputs in the
+ * next. Entries for clients follow those of the parties, and an empty entry means that the client's message
+ * is awaited.
  */
 function* hearClients(
 	field: Field,
@@ -243,7 +244,7 @@ function* dealt(
 	};
 }
 
-/** By place what each other party gets; nothing for the own one. */
+/** Returns one message per party index, with an empty one for this party. */
 function toOthers({ parties, party }: Parties, message: (place: number) => Uint8Array): Uint8Array[] {
 	return Array.from({ length: parties }, (_, place) => (place === party ? new Uint8Array() : message(place)));
 }

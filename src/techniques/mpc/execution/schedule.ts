@@ -7,20 +7,23 @@
 
 import type { Circuit, Instruction, Register } from "../circuit.ts";
 
-/** What is known of a register before anything runs. */
+/** The static timing of a register. */
 interface Timing {
 	readonly isPublic: boolean;
-	/** Whether its known part follows from constants and what the stage before kept. */
+	/** Whether its public part depends only on constants and the previous stage. */
 	readonly isKnownEarly: boolean;
-	/** Rounds of preparation after which the shares of its hidden part are there; undefined where it waits for data. */
+	/** The preprocessing round after which its hidden part is available; undefined if it depends on inputs. */
 	readonly preparedAfter: number | undefined;
-	/** Rounds after the inputs for what the instruction itself computes. */
+	/** The online round after which the instruction can be evaluated. */
 	readonly computedAfter: number;
-	/** For others to use: one more where the result is opened, masked or not. */
+	/** The online round after which its result is usable: one later if it needs an opening. */
 	readonly readyAfter: number;
 }
 
-/** What a message round opens. `remask`: the same vector under a hidden part that products were prepared for. */
+/**
+ * One opening of a round. `remask` re-expresses a vector with the hidden part that its products were
+ * preprocessed for.
+ */
 export interface Opening {
 	readonly kind: "open" | "truncate" | "remask";
 	readonly register: Register;
@@ -28,11 +31,14 @@ export interface Opening {
 
 export interface Schedule {
 	readonly timings: readonly Timing[];
-	/** By round of preparation: random bits, and products of hidden parts. */
+	/** The random bits and products of hidden parts in each preprocessing round. */
 	readonly preparations: readonly (readonly Register[])[];
-	/** Vectors that are factors, but whose hidden part waits for data. */
+	/** The factors whose hidden part depends on inputs. */
 	readonly remasked: ReadonlySet<Register>;
-	/** By round after the inputs: what is computed before it, in order, and what it opens; the last opens nothing. */
+	/**
+	 * For each online round, the registers computed before it, in order, and its openings. The last layer opens
+	 * nothing.
+	 */
 	readonly layers: readonly { readonly computed: readonly Register[]; readonly opened: readonly Opening[] }[];
 }
 
@@ -49,7 +55,7 @@ export function scheduleOf({ instructions }: Circuit): Schedule {
 		while (preparations.length < round) preparations.push([]);
 		preparations[round - 1]?.push(register);
 	};
-	/** A factor, with a hidden part that is there before the data. */
+	/** Returns a factor's timing, and remasks it if its hidden part depends on inputs. */
 	const factorAt = (register: Register): Timing => {
 		const timing = timings[register] as Timing;
 		if (timing.preparedAfter !== undefined) return timing;
@@ -94,12 +100,12 @@ export function scheduleOf({ instructions }: Circuit): Schedule {
 			readyAfter: computedAfter + (opening === undefined ? 0 : 1),
 		});
 	}
-	// What the last round opens has to be taken up.
+	// Add a final layer that consumes the last round's openings.
 	layer(timings.reduce((last, { readyAfter }) => Math.max(last, readyAfter), 0));
 	return { timings, preparations, remasked, layers };
 }
 
-/** When a hidden part is there that is no product of two. */
+/** Returns the round after which a hidden part is available, unless it is a product of two hidden parts. */
 function preparedWith({ op }: Instruction, operands: readonly Timing[]): number | undefined {
 	if (op === "randomBits") return 1;
 	const shared = operands.filter(({ isPublic }) => !isPublic);

@@ -1,7 +1,7 @@
 /** Tests public field elements for quadratic residuosity. */
 import type { Field } from "../../../../crypto/mpc/fields/field.ts";
 
-/** Of each public element 1 if it is a square, 0 if not: x^((p - 1) / 2) is 1 or -1 (Euler's criterion). */
+/** Returns 1 for each public element that is a square and 0 otherwise, by Euler's criterion. */
 export function areSquares(field: Field, values: BigUint64Array): BigUint64Array {
 	// p = 2^n - 1, so that the exponent has n - 1 ones for bits.
 	const exponentBits = field.modulus.toString(2).length - 1;

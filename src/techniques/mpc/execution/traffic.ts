@@ -6,7 +6,7 @@ import { allInputs, clientsOf, INPUT_BYTES_PER_TURN, sharedElements } from "./in
 import { sentForProduct } from "./openings.ts";
 import { scheduleOf } from "./schedule.ts";
 
-/** What the party that sends most sends in a circuit, in bytes; what is the same for all circuits left out. */
+/** Returns the bytes sent by the busiest party, excluding the fixed overhead of every circuit. */
 export function bytesSent(circuit: Circuit): number {
 	const { lengths, outputs, parties, field } = circuit;
 	const schedule = scheduleOf(circuit);
@@ -18,13 +18,16 @@ export function bytesSent(circuit: Circuit): number {
 		sharedElements(inputs.filter(({ party }) => party === 0)) +
 		total(layers.flatMap(({ opened }) => opened.map(({ register }) => register))) +
 		total(Object.values(outputs).map(({ from }) => from));
-	// Those that do not compute are told what hides their inputs, and the outputs.
+	// Input clients receive their masks and the outputs.
 	const told = sharedElements(inputs.filter(({ party }) => party >= parties));
 	const prepared = total(preparations.flat()) * sentForProduct(parties) + sentForDealing(circuit, schedule);
 	return (toAll * (parties - 1) + prepared + told) * 8 * FIELDS[field].words;
 }
 
-/** Elements of the largest message to one party: inputs, dealt randomness, products made beforehand, or what a round opens. */
+/**
+ * Returns the number of elements in the largest message to one party: inputs, dealt randomness, preprocessing
+ * or openings.
+ */
 export function largestTurnOf(circuit: Circuit, schedule = scheduleOf(circuit)): number {
 	const { lengths, parties, field } = circuit;
 	const total = (registers: readonly number[]) =>

@@ -21,9 +21,9 @@ export class Vectors {
 	readonly #circuit: Circuit;
 	readonly #schedule: Schedule;
 	readonly #parts: { known?: BigUint64Array | undefined; hidden?: BigUint64Array | undefined }[];
-	/** Factors under other hidden parts than their own. */
+	/** Factors, re-expressed with fresh hidden parts. */
 	readonly #remasked = new Map<Register, Split>();
-	/** Of products of two hidden parts: made beforehand. */
+	/** The preprocessed products of hidden parts. */
 	readonly #prepared = new Map<Register, BigUint64Array>();
 
 	constructor(circuit: Circuit, field: Field, schedule: Schedule) {
@@ -41,12 +41,12 @@ export class Vectors {
 		this.#at(register)[part] = vector;
 	}
 
-	/** The vector as a factor is opened under this hidden part. */
+	/** Sets the parts of a factor's remasked form. */
 	setRemasked(register: Register, split: Split): void {
 		this.#remasked.set(register, { ...this.#remasked.get(register), ...split });
 	}
 
-	/** The other hidden part. */
+	/** Returns the hidden part of a factor's remasked form. */
 	remask(register: Register): BigUint64Array {
 		return this.#remasked.get(register)?.hidden ?? this.#zeros(register);
 	}
@@ -61,7 +61,9 @@ export class Vectors {
 		return { known: known ?? this.#zeros(register), hidden: hidden ?? this.#zeros(register) };
 	}
 
-	/** The own share of what is to be opened: of an instruction that truncates, of the number before. */
+	/**
+	 * Returns this party's share of the value to open. For a truncation, that is the value before truncating.
+	 */
 	share(register: Register): BigUint64Array {
 		const instruction = this.#instruction(register);
 		const from =
@@ -73,13 +75,13 @@ export class Vectors {
 		return this.#sum(from.known, from.hidden) ?? this.#zeros(register);
 	}
 
-	/** The own share of the vector itself. */
+	/** Returns this party's share of the vector itself. */
 	value(register: Register): BigUint64Array {
 		const { known, hidden } = this.#at(register);
 		return this.#sum(known, hidden) ?? this.#zeros(register);
 	}
 
-	/** What is to be made beforehand for a product: hidden parts of its factors, and how they are multiplied. */
+	/** Returns the hidden parts of a product's factors and their shape, for preprocessing. */
 	hiddenFactors(register: Register): Factors {
 		const instruction = this.#instruction(register) as Product;
 		const [a, b] = [instruction.a, instruction.b].map(
@@ -88,19 +90,19 @@ export class Vectors {
 		return { left: a, right: b, shape: instruction.op === "matmul" ? instruction : undefined };
 	}
 
-	/** Known parts that need nobody's data. */
+	/** Computes the public parts that do not depend on inputs. */
 	computeEarly(): void {
 		for (const [register, { isKnownEarly }] of this.#schedule.timings.entries())
 			if (isKnownEarly) this.#compute(register, "known");
 	}
 
-	/** Hidden parts that are there after so many rounds of preparation. */
+	/** Computes the hidden parts that become available after `rounds` preprocessing rounds. */
 	computePrepared(rounds: number): void {
 		for (const [register, { isPublic, preparedAfter }] of this.#schedule.timings.entries())
 			if (!isPublic && preparedAfter === rounds) this.#compute(register, "hidden");
 	}
 
-	/** What waited for data. */
+	/** Computes the parts of a register that depend on inputs. */
 	computeLate(register: Register): void {
 		const { isPublic, isKnownEarly, preparedAfter } = this.#schedule.timings[
 			register
@@ -115,7 +117,7 @@ export class Vectors {
 		if (computed !== undefined) this.#at(register)[part] = computed;
 	}
 
-	/** Undefined for zero, and for what is no matter of computing: random numbers, inputs and what is opened. */
+	/** Returns undefined for zero, and for values that are set elsewhere: randomness, inputs and openings. */
 	#computed(register: Register, instruction: Instruction, part: Part): BigUint64Array | undefined {
 		const field = this.#field;
 		const { words } = field;

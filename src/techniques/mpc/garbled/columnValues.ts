@@ -5,7 +5,7 @@ import { numberOf, type QueryRecords, rowFilter } from "../../queries/records.ts
 import type { boundsSchema, whereSchema } from "../../queries/spec.ts";
 
 export const VALUE_BITS = 24;
-/** Of a value at its upper bound; 0 is one at the lower bound. */
+/** The quantized value of the upper bound. The lower bound is 0. */
 export const MAX_STEP = 2 ** VALUE_BITS - 1;
 
 interface Column {
@@ -14,7 +14,10 @@ interface Column {
 	readonly where: z.infer<typeof whereSchema>;
 }
 
-/** Of a site's records that meet the conditions and have a value, the least one first. @throws AlthingError `query.*` */
+/**
+ * Returns the quantized values of the matching records, in ascending order.
+ * @throws AlthingError `query.*`
+ */
 export function sortedSteps(records: QueryRecords, { column, bounds, where }: Column): Float64Array {
 	const value = numberOf(records, column);
 	const meets = rowFilter(records, where, [column]);

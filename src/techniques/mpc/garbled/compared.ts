@@ -33,9 +33,9 @@ export function comparedText({
 export const TOTAL_BITS = 53;
 
 /**
- * By group, a site's records, and the sum of a column's values or again the records: all above 0 that count, so that 0 is
- * below whatever there is.
- * @throws AlthingError `query.*`, of columns alone
+ * Returns each group's number of records and total. The total is the column's sum, or else the count. It is
+ * positive for every nonempty group, so 0 ranks last.
+ * @throws AlthingError `query.*`, about columns only
  */
 export function siteTotals(
 	records: QueryRecords,

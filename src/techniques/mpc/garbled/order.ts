@@ -3,15 +3,15 @@ import type { Bit, Bits, Row } from "../../../../crypto/mpc/circuits/circuit.ts"
 import { isLess, select } from "../../../../crypto/mpc/circuits/integers.ts";
 import type { ProgramCircuit } from "./programCircuit.ts";
 
-/** Lanes for so many numbers that are to be ordered: a power of two. */
+/** Returns the number of lanes needed to order `numbers` values: the next power of two. */
 export function lanesToOrder(numbers: number): number {
 	return 2 ** Math.ceil(Math.log2(numbers));
 }
 
 /**
- * Halves are compared with each other until one lane is left.
+ * Finds the maximum by a tournament between halves.
  * @param lanes a power of two
- * @returns one lane: the largest number, and its lane; always the same one of equal ones
+ * @returns the maximum and its lane index, in one lane; ties are broken deterministically
  */
 export function largestOf(
 	circuit: ProgramCircuit,
@@ -30,9 +30,8 @@ export function largestOf(
 }
 
 /**
- * As many of the largest numbers as either list has, the largest one first (Batcher 1968): of the first list's i-th and the
- * second one's i-th from the end the larger one is among them; what that leaves rises and falls once, so that comparing
- * halves, then halves of these, sorts it.
+ * Returns the larger half of two sorted lists, in descending order (Batcher 1968). The element-wise maximum
+ * of a descending and an ascending list is bitonic and holds that half, so a bitonic merge sorts it.
  * @param lanes a power of two
  */
 export function largestOfBoth(
@@ -69,7 +68,7 @@ export function largestOfBoth(
 	return numbers;
 }
 
-/** Neighbours first, so that few lanes are copied often. */
+/** Joins parts as a balanced tree, to limit copying. */
 function joined(circuit: ProgramCircuit, parts: readonly Bit[]): Bit {
 	if (parts.length === 1) return parts[0] as Bit;
 	const middle = parts.length / 2;

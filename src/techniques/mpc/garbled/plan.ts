@@ -12,9 +12,9 @@ import type { GarbledProgram } from "./program.ts";
 import { type PartyCount, ProgramCircuit, type WrittenCircuit } from "./programCircuit.ts";
 import { bytesByTurn } from "./traffic.ts";
 
-/** Those that learn nothing, and are found out, when they cheat: by number of parties. */
+/** The number of malicious parties tolerated, by number of parties. */
 const CORRUPT = { 2: 0, 3: 1 } as const;
-/** Of memory, for a gate however many lanes it has, and its place in the order. */
+/** The memory per gate, including its schedule entry, for any number of lanes. */
 const BYTES_PER_GATE = 500;
 
 /** The keys of a job that determine its garbled circuit. */
@@ -24,7 +24,7 @@ interface GarbledJob {
 }
 
 export function garbledProgramOf({ program: { name } }: Pick<GarbledJob, "program">): GarbledProgram {
-	// The schema knows no others.
+	// The schema accepts no other names.
 	return ALL_GARBLED_PROGRAMS.find((program) => program.name === name) as GarbledProgram;
 }
 

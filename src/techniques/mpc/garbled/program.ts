@@ -6,30 +6,31 @@ import type { ProgramCircuit } from "./programCircuit.ts";
 
 export interface GarbledProgram<Choice extends { readonly name: string } = { readonly name: string }> {
 	readonly name: Choice["name"];
-	/** One line for people: what they learn from it. */
+	/** A one-line description of the result. */
 	readonly summary: string;
 	/** A strict object whose `name` is the literal {@link name}. */
 	readonly schema: z.ZodType<Choice>;
 	/**
-	 * Writes the circuit, from the choice alone: every organization does it for itself and must come to the same.
-	 * @throws AlthingError `job.invalid` for a choice that cannot be carried out
+	 * Builds the circuit from the job's keys only. Every organization must derive the same one.
+	 * @throws AlthingError `job.invalid` for unsupported keys
 	 */
 	write(choice: Choice, circuit: ProgramCircuit): void;
 	/**
-	 * What this site may be asked for, by the names that the circuit has: whole numbers from 0, below 2^53.
-	 * @throws AlthingError `query.*`, of columns alone and never of a record; `mpc.many_records` (mpc/recordCaps.ts)
+	 * Returns this organization's inputs by name, as integers in [0, 2^53).
+	 * @throws AlthingError `query.*`, about columns and never about a record; `mpc.many_records`
+	 *   (mpc/recordCaps.ts)
 	 */
 	inputs(choice: Choice, records: QueryRecords): Readonly<Record<string, Float64Array>>;
 	/** Everything that the circuit opens about records, for the job's disclosure statement. */
 	revealed(choice: Choice): readonly Revealed[];
-	/** What people read: plain data. */
+	/** Returns the result for users, as plain data. */
 	result(choice: Choice, told: Told): object;
 }
 
-/** What the circuit told. */
+/** The outputs of a circuit. */
 interface Told {
-	/** By output: whole numbers from 0, one a lane. */
+	/** One nonnegative integer per lane, by output name. */
 	readonly outputs: Readonly<Record<string, readonly bigint[]>>;
-	/** Peer ids of those whose records are in it, by place. */
+	/** The contributors' peer IDs, by party index. */
 	readonly contributors: readonly string[];
 }

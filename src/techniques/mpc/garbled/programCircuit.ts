@@ -11,22 +11,25 @@ import {
 } from "../../../../crypto/mpc/circuits/circuit.ts";
 import { SUMS } from "../../../../crypto/mpc/circuits/garbling.ts";
 
-/** Places of those who garble among three; the one behind them evaluates. */
+/** The garblers' indices among three parties. The third party evaluates. */
 export const GARBLERS = [0, 1] as const;
 export const EVALUATOR = 2;
 export type Garbler = (typeof GARBLERS)[number];
 export type PartyCount = 2 | 3;
 
-/** Whole numbers that a party brings, one a lane. */
+/** One party's integer input, with one value per lane. */
 export interface NumbersOfParty {
 	readonly name: string;
 	readonly party: number;
 	readonly lanes: number;
 	readonly bits: number;
-	/** Who gives out their labels: among three, of the evaluator's numbers both garblers, for a half each. */
+	/**
+	 * The garblers that provide its labels. Among three parties, each garbler holds one share of the
+	 * evaluator's inputs.
+	 */
 	readonly held: readonly {
 		readonly by: Garbler;
-		/** Of the first bit's row among the lanes of all inputs; the other bits follow. */
+		/** The index of the first bit's row among all input lanes. The other bits follow. */
 		readonly first: number;
 	}[];
 }
@@ -38,7 +41,7 @@ export interface WrittenCircuit {
 }
 
 export class ProgramCircuit extends BooleanCircuitBuilder {
-	/** Places before it bring records. */
+	/** The number of leading parties that contribute records. */
 	readonly contributors: number;
 	readonly #parties: PartyCount;
 	readonly #inputs: NumbersOfParty[] = [];
@@ -56,12 +59,12 @@ export class ProgramCircuit extends BooleanCircuitBuilder {
 		return super.input(lanes);
 	}
 
-	/** Numbers from 0 to 2^bits - 1 that each contributor brings under a name: its own, by place. */
+	/** Declares an input in [0, 2^bits) for each contributor, and returns them by party index. */
 	numbersOfEach(name: string, bits: number, lanes: number): Bits[] {
 		return Array.from({ length: this.contributors }, (_, party) => this.numbersOf(name, party, bits, lanes));
 	}
 
-	/** Tells numbers to whom the job names. */
+	/** Declares an output for the job's recipients. */
 	tell(name: string, bits: Bits, like: Row): void {
 		this.output(
 			name,
@@ -69,7 +72,10 @@ export class ProgramCircuit extends BooleanCircuitBuilder {
 		);
 	}
 
-	/** A row over and over. @param lanes as many as it has times a power of two */
+	/**
+	 * Repeats a row.
+	 * @param lanes the row's length times a power of two
+	 */
 	repeated(row: Row, lanes: number): Row {
 		let all = row;
 		while (this.lanesOf(all) < lanes) all = this.join(all, all);
@@ -80,7 +86,7 @@ export class ProgramCircuit extends BooleanCircuitBuilder {
 		return { parties: this.#parties, circuit: this.build(), inputs: this.#inputs };
 	}
 
-	/** Of one contributor alone. */
+	/** Declares an input of one contributor. */
 	numbersOf(name: string, party: number, bits: number, lanes: number): Bits {
 		const holders = party === EVALUATOR ? GARBLERS : [this.#parties === 3 ? (party as Garbler) : 0];
 		const first = this.#inputLanes;
@@ -91,7 +97,10 @@ export class ProgramCircuit extends BooleanCircuitBuilder {
 	}
 }
 
-/** Among three: first lane of the random inputs by which a garbler hides sums of its labels (garbler.ts). */
+/**
+ * Among three parties, returns the first lane of the random inputs that mask a garbler's label sums
+ * (garbler.ts).
+ */
 export function firstMask(garbler: Garbler): number {
 	return garbler * SUMS;
 }

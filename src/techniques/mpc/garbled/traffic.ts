@@ -7,7 +7,7 @@ import { packedBytes } from "./execution/bits.ts";
 import { DIGEST_BYTES, heldNumbers, lanesIn, MASK_BYTES, VOUCHING_BYTES } from "./execution/messages.ts";
 import { EVALUATOR, GARBLERS, type WrittenCircuit } from "./programCircuit.ts";
 
-/** By turn and place, the bytes that a party sends to all others together, before results are told. */
+/** Returns the bytes that each party sends in each turn, excluding output delivery. */
 export function bytesByTurn(written: WrittenCircuit): readonly (readonly number[])[] {
 	const numbers = heldNumbers(written);
 	const pieces = pieceLengths(written.circuit);

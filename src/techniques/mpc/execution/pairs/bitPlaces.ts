@@ -10,7 +10,7 @@ const MAX_FACTORS = 4;
 
 export class BitPlaces {
 	readonly #circuit: Circuit;
-	/** Of all random bits. */
+	/** The total number of random bits. */
 	readonly count: number;
 	readonly #known = new Map<Register, TableIndex | undefined>();
 
@@ -26,7 +26,7 @@ export class BitPlaces {
 		this.count = place;
 	}
 
-	/** Of each element the places of the bits that it is the product of; undefined for vectors of other numbers. */
+	/** Returns the indices of the bits whose product each element is, or undefined for any other register. */
 	of(register: Register): TableIndex | undefined {
 		if (this.#known.has(register)) return this.#known.get(register);
 		const places = this.#found(register);

@@ -10,16 +10,19 @@ import type { MatrixShape } from "../productCheck.ts";
 import type { Selection } from "./tableExchange.ts";
 
 export interface BitwiseProduct {
-	/** Bits that the reader chooses by. */
+	/** The reader's choice bits. */
 	readonly choices: Uint8Array;
 	readonly selection: Selection;
-	/** @param chosen own summands of the selection @returns the own summand of the product */
+	/**
+	 * @param chosen this party's additive shares of the selection
+	 * @returns its additive share of the product
+	 */
 	summed(chosen: BigUint64Array): BigUint64Array;
 }
 
 /**
- * @param summands own ones of both factors; the same vector twice for a square
- * @param first place of the choices among all labels
+ * Takes this party's additive shares of both factors, or the same vector twice for a square.
+ * @param first index of the first choice among all labels
  */
 export function bitwiseProduct(field: Field, { left, right, shape }: Factors, first: number): BitwiseProduct {
 	const bits = field.modulus.toString(2).length;
@@ -58,7 +61,7 @@ export function bitwiseProduct(field: Field, { left, right, shape }: Factors, fi
 	};
 }
 
-/** Places of the factors' elements that are multiplied; as many neighbours each are added up. */
+/** Returns the indices of the elements to multiply. Each output is the sum of equally many adjacent terms. */
 function termsOf(
 	length: number,
 	shape: MatrixShape | undefined,
@@ -82,7 +85,7 @@ function interleaved(a: readonly number[], b: readonly number[]): number[] {
 	return a.flatMap((one, i) => [one, b[i] as number]);
 }
 
-/** Of each element, lowest first, whatever it is. */
+/** Returns the bits of each element, least significant first. */
 function bitsOf(field: Field, elements: BigUint64Array, bits: number): Uint8Array {
 	const bytes = field.encode(elements);
 	const size = 8 * field.words;

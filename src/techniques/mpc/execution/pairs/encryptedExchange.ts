@@ -21,18 +21,18 @@ const NOTHING = new Uint8Array();
 /** In a message of 10 to 13 MB. */
 const [VECTORS_AT_ONCE, REPLIES_AT_ONCE] = [8, 8];
 
-/** Products that are laid out together, with the own summands of their factors. */
+/** Products that are packed together, with this party's additive shares of their factors. */
 export interface GroupedFactors extends ProductGroup {
 	readonly left: BigUint64Array;
 	readonly right: BigUint64Array;
 }
 
-/** One party's side: {@link begin} first. */
+/** One party's side of the exchange. Call {@link begin} first. */
 export interface EncryptedExchange {
 	begin(): Exchange<void>;
-	/** @returns the own summands of the products, one after another, less what each party can work out alone */
+	/** @returns this party's additive shares of the cross terms, concatenated */
 	multiply(group: GroupedFactors): Exchange<BigUint64Array>;
-	/** Gives back the library's memory, keys first of all. */
+	/** Frees the keys and the library's other memory. */
 	free(): void;
 }
 
@@ -41,13 +41,13 @@ export function encryptedExchange(ring: ProductRing, party: number, context: Uin
 	return party === HOLDER ? new Holding(ring, context) : new Multiplying(ring, context);
 }
 
-/** What each side says in a turn, by number. */
+/** The indices of the vectors and replies sent in one turn. */
 interface Turn {
 	readonly vectors: readonly number[];
 	readonly replies: readonly number[];
 }
 
-/** A reply is said once all its vectors have been heard, a turn later or when there is room. */
+/** Schedules each reply after all its vectors have arrived, in the first turn that has room. */
 export function turnsOf({ vectors, replies }: Pass): Turn[] {
 	const last = replies.map(({ terms }) => Math.max(...terms.keys()));
 	const turns: Turn[] = [];
@@ -65,7 +65,7 @@ function range(from: number, to: number): number[] {
 	return Array.from({ length: to - from }, (_, i) => from + i);
 }
 
-/** @param zero behind the last element */
+/** @param factors each followed by a zero */
 function elementsAt({ field }: ProductRing, factors: Factors, { side, places }: SlotPlaces): BigUint64Array {
 	return gathered(factors[side], field.words, places());
 }
@@ -80,7 +80,10 @@ abstract class Exchanging implements EncryptedExchange {
 	abstract begin(): Exchange<void>;
 	abstract free(): void;
 
-	/** @param factors with a zero behind each @returns by reply the own shares of its slots */
+	/**
+	 * @param factors each followed by a zero
+	 * @returns this party's shares of each reply's slots
+	 */
 	protected abstract carryOut(pass: Pass, factors: Factors): Exchange<readonly BigUint64Array[]>;
 
 	*multiply({ left, right, ...group }: GroupedFactors): Exchange<BigUint64Array> {
@@ -137,7 +140,7 @@ class Holding extends Exchanging {
 
 class Multiplying extends Exchanging {
 	readonly #context: Uint8Array;
-	/** By reply that is under way. */
+	/** The running sums of unfinished replies. */
 	readonly #sums = new Map<number, ProductSum>();
 	#multiplier: Multiplier | undefined;
 
@@ -194,7 +197,7 @@ function partsOf(message: Uint8Array, bytes: number, count: number, from: number
 	return Array.from({ length: count }, (_, i) => message.subarray(i * bytes, (i + 1) * bytes));
 }
 
-/** Names who sent what cannot be read. */
+/** Blames the sender for a ciphertext that cannot be parsed. */
 function reading<Result>(from: number, read: () => Result): Result {
 	try {
 		return read();

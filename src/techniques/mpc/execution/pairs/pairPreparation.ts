@@ -22,11 +22,11 @@ import { type EncryptedExchange, encryptedExchange } from "./encryptedExchange.t
 import { encryptedGroups, type RegisterGroup } from "./preparedProducts.ts";
 import { type Selection, type TableExchange, tableExchange } from "./tableExchange.ts";
 
-/** What comes of a selection. */
+/** One table lookup and its post-processing. */
 interface Work {
 	readonly choices: Uint8Array;
 	readonly selection: Selection;
-	/** The own summand of what was asked for. */
+	/** Returns this party's additive share of the requested value. */
 	summand(chosen: BigUint64Array): BigUint64Array;
 }
 
@@ -36,14 +36,14 @@ export class PairPreparation implements Preparation {
 	readonly #tables: TableExchange;
 	readonly #encrypted: EncryptedExchange | undefined;
 	readonly #places: BitPlaces;
-	/** Times it a share is a summand. */
+	/** The Lagrange weight that turns a Shamir share into an additive share. */
 	readonly #weight: bigint;
-	/** Own parts of all random bits, by place. */
+	/** This party's XOR shares of all random bits. */
 	readonly #bits: Uint8Array;
 	#hasTables = false;
 	#hasKeys = false;
 
-	/** @param ring where `needsEncryption` says so */
+	/** @param ring required if `needsEncryption` is true */
 	constructor(
 		field: Field,
 		party: number,
@@ -74,7 +74,7 @@ export class PairPreparation implements Preparation {
 		return registers.map((register) => this.#field.scale(made.get(register) as BigUint64Array, toShare));
 	}
 
-	/** Nothing is checked: see above. */
+	/** Two parties are semi-honest, so nothing is checked. */
 	*check(): Exchange<void> {}
 
 	/** As {@link check}. */
@@ -84,7 +84,7 @@ export class PairPreparation implements Preparation {
 		this.#encrypted?.free();
 	}
 
-	/** @returns by register the own summands */
+	/** @returns this party's additive shares, by register */
 	*#fromTables(drafts: readonly Draft[]): Exchange<[Register, BigUint64Array][]> {
 		if (drafts.length === 0) return [];
 		const known = this.#bits.length;
@@ -110,14 +110,14 @@ export class PairPreparation implements Preparation {
 		]);
 	}
 
-	/** Of one bit it is the bit. */
+	/** A single bit counts as a product with one factor. */
 	#productOfBits(index: TableIndex): Work {
 		const tables = () =>
 			Array.from({ length: 2 ** index.length }, (_, number) => this.#productsAt(index, number));
 		return { choices: new Uint8Array(), selection: { index, tables }, summand: (chosen) => chosen };
 	}
 
-	/** What the products are if the other party's bits are those of a number. */
+	/** Returns the products for the case that the other party's bits spell `number`. */
 	#productsAt(index: TableIndex, number: number): BigUint64Array {
 		const { words } = this.#field;
 		const length = index[0]?.length ?? 0;
@@ -175,7 +175,7 @@ export class PairPreparation implements Preparation {
 	}
 }
 
-/** Matrices of so many rows, one below the other, as one with these rows: their blocks of a row change places. */
+/** Rearranges vertically stacked matrices of `rows` rows into one matrix that has them side by side. */
 function sideBySide(field: Field, matrices: BigUint64Array, rows: number, count: number): BigUint64Array {
 	const width = field.lengthOf(matrices) / rows / count;
 	const places = Array.from({ length: field.lengthOf(matrices) }, (_, place) => {

@@ -9,7 +9,7 @@ import { turnsOf } from "./encryptedExchange.ts";
 import { encryptedGroups } from "./preparedProducts.ts";
 import { layoutOf } from "./slotLayout.ts";
 
-/** Bytes of each message; what starts the exchange of tables, a few kilobytes, is left out. */
+/** Returns the size of each message in bytes, excluding a few kilobytes of oblivious transfer setup. */
 export function preparationMessages(circuit: Circuit, { preparations } = scheduleOf(circuit)): number[] {
 	const places = new BitPlaces(circuit);
 	const field = FIELDS[circuit.field];

@@ -9,21 +9,23 @@ import { BitPlaces } from "./bitPlaces.ts";
 import { costOf, layoutOf, type ProductGroup } from "./slotLayout.ts";
 
 /**
- * Products of elements that a round has from tables; more are made under encryption, which takes seconds to start. For 8,192
- * products tables take 146 us of CPU and 4.1 KB each, encryption 19 us and 0.3 KB.
+ * The most products per round that use table lookups. Encryption takes seconds to start, but then needs about
+ * 0.3 KB per product instead of 4.1 KB, and an eighth of the CPU time.
  */
 const MAX_FROM_TABLES = 2000;
-/** As many of a kind are worth vectors of their own. */
+/** The smallest group of products that is worth its own ciphertexts. */
 const FEWEST_ENCRYPTED = 500;
 
 /** Registers whose products are equally large, in order. */
 export interface RegisterGroup extends ProductGroup {
 	readonly registers: readonly Register[];
-	/** They have the left factor in common: it is one product, of the right ones side by side. */
+	/**
+	 * Whether they share the left factor, and are computed as one product with the right factors side by side.
+	 */
 	readonly isJoined: boolean;
 }
 
-/** By round of preparation what is made under encryption. */
+/** Returns the groups of one preprocessing round that are computed with homomorphic encryption. */
 export function encryptedGroups(
 	circuit: Circuit,
 	places: BitPlaces,
@@ -38,7 +40,7 @@ export function encryptedGroups(
 		const length = circuit.lengths[register] as number;
 		const isMatrix = instruction.op === "matmul";
 		const { rows, inner, columns } = isMatrix ? instruction : { rows: 1, inner: 1, columns: 1 };
-		// An inner product with itself is one, too.
+		// A vector's inner product with itself also counts as a square.
 		const isSquare = instruction.a === instruction.b && rows * columns === 1;
 		const kind = `${rows} ${inner} ${columns} ${isMatrix} ${isSquare}`;
 		const known = groups.get(kind);

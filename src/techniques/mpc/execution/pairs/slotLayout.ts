@@ -7,25 +7,25 @@ import type { MatrixShape } from "../productCheck.ts";
 
 export type Side = "left" | "right";
 
-/** Equally large products, one after another; elements are matrices of one. */
+/** Consecutive matrix products of one shape. Scalars count as 1 x 1 matrices. */
 export interface ProductGroup extends MatrixShape {
 	readonly count: number;
-	/** The right factors are twice the left ones, for whose squares half is then enough. */
+	/** The right factors are twice the left ones, so one cross term suffices for a square. */
 	readonly isSquare: boolean;
 }
 
-/** Slots of a vector as places among the elements of a factor of all products; behind the last one is a zero. */
+/** Maps a vector's slots to indices in the concatenated factors. The index past the end stands for zero. */
 export interface SlotPlaces {
 	readonly side: Side;
 	readonly places: () => readonly number[];
 }
 
 export interface Reply {
-	/** By number of the encrypted vector: what it is multiplied by. */
+	/** The multiplier of each encrypted vector, by the vector's index. */
 	readonly terms: ReadonlyMap<number, SlotPlaces>;
-	/** That are used. */
+	/** The number of slots in use. */
 	readonly slots: number;
-	/** So many neighbouring slots make one result. */
+	/** The number of adjacent slots that add up to one result. */
 	readonly neighbours: number;
 }
 
@@ -34,17 +34,20 @@ export interface Pass {
 	readonly vectors: readonly SlotPlaces[];
 	/** Ordered by their last vector. */
 	readonly replies: readonly Reply[];
-	/** By element of the products: its place among the results of all replies. */
+	/** The index of each product element among the results of all replies. */
 	readonly order: () => readonly number[];
 }
 
-/** Under way with the same vectors, each of which takes memory until it is sent. */
+/** Limits the replies in progress at a time, since each takes memory until it is sent. */
 const MAX_REPLIES = 32;
 
-/** What a vector, a reply and the product of a vector for a reply take of time and bytes, one beside the other. */
+/** The relative costs of a vector, a reply, and one multiplication, in time and bytes. */
 const [VECTOR_COST, REPLY_COST, TERM_COST] = [3, 5, 1];
 
-/** The cheaper way for these products. @param slots of a vector */
+/**
+ * Returns the cheaper layout for these products.
+ * @param slots per vector
+ */
 export function layoutOf(group: ProductGroup, slots: number): readonly Pass[] {
 	const together = [resultsWithBoth(group, slots)];
 	if (group.rows * group.columns === 1) return together;
@@ -52,7 +55,7 @@ export function layoutOf(group: ProductGroup, slots: number): readonly Pass[] {
 	return apart.length === 2 && costOf(apart) < costOf(together) ? apart : together;
 }
 
-/** Of time and bytes, to compare ways by. */
+/** Returns a layout's relative cost in time and bytes. */
 export function costOf(passes: readonly Pass[]): number {
 	return passes.reduce(
 		(sum, { vectors, replies }) =>
@@ -153,7 +156,7 @@ function resultsWithOne(group: ProductGroup, side: Side, slots: number): Pass | 
 	return { vectors, replies, order };
 }
 
-/** How the slots of a line are best divided between the other factor's lines and elements that are added up. */
+/** Finds the cheapest split of a line's slots between the other factor's lines and the summed elements. */
 function dividedSlots(
 	slots: number,
 	inner: number,

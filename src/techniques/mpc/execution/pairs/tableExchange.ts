@@ -25,16 +25,19 @@ export interface Selection {
 }
 
 export interface TableExchange {
-	/** Before all else: 2 turns. */
+	/** Runs the base oblivious transfers in 2 turns. Call this first. */
 	begin(): Exchange<void>;
 	/**
-	 * Labels for more bits, whose places follow those that are there: 1 turn.
-	 * @param bits 0 or 1 each: of who reads; of the owner's only the number counts
+	 * Appends labels for more choice bits, in 1 turn.
+	 * @param bits the reader's choices; for the owner, only their number matters
 	 */
 	choose(bits: Uint8Array): Exchange<void>;
-	/** Gives up labels, from a place on. */
+	/** Discards the labels from this index on. */
 	forget(from: number): void;
-	/** 1 turn. @returns by selection the own summands of the chosen entries */
+	/**
+	 * Takes 1 turn.
+	 * @returns this party's additive shares of each selection's chosen entries
+	 */
 	select(selections: readonly Selection[]): Exchange<readonly BigUint64Array[]>;
 }
 
@@ -136,7 +139,7 @@ function followedBy(labels: Int32Array, more: Int32Array): Int32Array<ArrayBuffe
 	return all;
 }
 
-/** Names who sent what does not hold together. */
+/** Blames the sender for an inconsistent oblivious transfer. */
 function transferring<Result>(from: number, transfer: () => Result): Result {
 	try {
 		return transfer();

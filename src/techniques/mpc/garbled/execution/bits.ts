@@ -1,6 +1,9 @@
 /** Bit-sliced encoding of circuit inputs: one byte per bit, grouped by bit position. */
 
-/** @param numbers whole ones from 0, below 2^53 @returns a row of `numbers.length` for each bit, the lowest one first */
+/**
+ * @param numbers integers in [0, 2^53)
+ * @returns one row of `numbers.length` entries per bit, least significant first
+ */
 export function bitRows(numbers: Float64Array, bits: number): Uint8Array {
 	const rows = new Uint8Array(numbers.length * bits);
 	const [low, high] = [new Uint32Array(numbers.length), new Uint32Array(numbers.length)];

@@ -34,14 +34,14 @@ import {
 const SILENCE = [NOTHING, NOTHING, NOTHING];
 
 /**
- * @param context of this attempt: 32 bytes that nobody could choose
+ * @param context 32 bytes that identify this attempt, and that no party could choose
  * @throws AlthingError `mpc.*`
  */
 export function* evaluate(written: WrittenCircuit, context: Uint8Array, own: OwnNumbers): Exchange<Finished> {
 	const { circuit } = written;
 	const numbers = heldNumbers(written);
 	const halves = halvesOf(numbers, own);
-	// Each garbler adds up the other's labels in a way which that one does not know.
+	// Each garbler sums the other's labels with coefficients that the other does not know.
 	const keys = GARBLERS.map(() => randomBytes(DIGEST_BYTES)) as [Uint8Array, Uint8Array];
 	yield [...GARBLERS.map((garbler) => joined([keys[garbler], packed(halves[garbler])])), NOTHING];
 
@@ -85,10 +85,10 @@ export function* evaluate(written: WrittenCircuit, context: Uint8Array, own: Own
 }
 
 /**
- * Takes the labels that a garbler gives out. Those of this party's own halves must mean what the half is, which their last
- * bits tell, or a garbler could turn its bits around.
- * @param held all that the garbler holds
- * @returns its hashes of sums of the other's labels
+ * Reads a garbler's input labels. For the evaluator's own shares, each label's last bit must equal the share,
+ * or a garbler could flip the evaluator's inputs.
+ * @param held all inputs that the garbler holds
+ * @returns the garbler's hashes of sums of the other garbler's labels
  * @throws AlthingError `mpc.truncated`, `mpc.wrong_label`
  */
 function takeLabels(
@@ -118,14 +118,14 @@ function takeLabels(
 	return bytes.subarray(0, VOUCHING_BYTES);
 }
 
-/** Of each label the last bit. */
+/** Returns the last bit of each label. */
 function coloursOf(labels: Uint8Array): Uint8Array {
 	const colours = new Uint8Array(labels.length / LABEL_BYTES);
 	for (let i = 0; i < colours.length; i++) colours[i] = (labels[i * LABEL_BYTES] as number) & 1;
 	return colours;
 }
 
-/** By garbler: a bit for each of the evaluator's, random but for the difference of both. */
+/** Splits the evaluator's input bits into two XOR shares, one per garbler. */
 function halvesOf(numbers: readonly HeldNumbers[], own: OwnNumbers): readonly [Uint8Array, Uint8Array] {
 	const bits = joined(
 		numbers.filter(({ by, party }) => by === 0 && party === EVALUATOR).map((held) => ownBits(held, own)),

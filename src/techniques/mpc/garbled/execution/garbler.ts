@@ -26,8 +26,7 @@ import {
 } from "./messages.ts";
 
 /**
- * The part of one who garbles.
- * @param context of this attempt: 32 bytes that nobody could choose
+ * @param context 32 bytes that identify this attempt, and that no party could choose
  * @throws AlthingError `mpc.*`
  */
 export function* garble(
@@ -58,7 +57,7 @@ export function* garble(
 
 	yield toEvaluator(inputMessage(garbling, numbers, { party, own, hash, difference, fromEvaluator }));
 
-	// Each of them sends every other piece, and of the rest the hash.
+	// Each garbler sends alternate pieces, and the hashes of the rest.
 	const pieces = garbling.pieces();
 	const transcript = [context];
 	for (let i = 0; i < pieceLengths(circuit).length; i += 2) {
@@ -79,7 +78,7 @@ function inputMessage(
 		readonly own: OwnNumbers;
 		readonly hash: LabelHash;
 		readonly difference: Uint8Array;
-		/** How to add up the other's labels, then the halves of the evaluator's numbers. */
+		/** The key for summing the other garbler's labels, followed by a share of the evaluator's inputs. */
 		readonly fromEvaluator: Uint8Array;
 	},
 ): Uint8Array {

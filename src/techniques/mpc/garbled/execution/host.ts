@@ -12,7 +12,7 @@ import { type Finished, joined, type OwnNumbers } from "./messages.ts";
 import { readOutputs } from "./outputs.ts";
 import { evaluateFromOne, garbleForOne } from "./twoParties.ts";
 
-/** A session's, which the hashes of labels follow from. */
+/** The length of the session ID, from which the label hash key is derived. */
 const CONTEXT_BYTES = 32;
 
 export class GarbledHost implements ComputingHost {
@@ -21,7 +21,7 @@ export class GarbledHost implements ComputingHost {
 	#context: Uint8Array | undefined;
 	#exchange: Exchange<Finished> | undefined;
 
-	/** @param party place: the last one evaluates, the others garble */
+	/** @param party this party's index; the last party evaluates, and the others garble */
 	constructor(written: WrittenCircuit, party: number) {
 		this.#written = written;
 		this.#party = party;
@@ -45,7 +45,7 @@ export class GarbledHost implements ComputingHost {
 		return this.#step(this.#exchange.next(received));
 	}
 
-	/** The same for all who may read the result. */
+	/** Returns the output labels or their hashes, which are the same for all recipients. */
 	disclose(_stage: number, state: Uint8Array): readonly Uint8Array[] {
 		const outputs = state.subarray(CONTEXT_BYTES);
 		return Array.from({ length: this.#written.parties }, () => outputs);

@@ -3,10 +3,10 @@
 import { equalBytes } from "../../../../../crypto/encoding/cbor.ts";
 import { LABEL_BYTES, type LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
 
-/** What is hashed: labels of one use are numbered. */
+/** The domain of a label hash. Labels are numbered within each use. */
 export interface Numbered {
 	readonly use: "inputs" | "output";
-	/** Of the first one. */
+	/** The index of the first label. */
 	readonly first: number;
 }
 
@@ -24,7 +24,7 @@ export function hashesOf(
 	return hashes;
 }
 
-/** What each label means by these hashes; undefined where one is of no label that was garbled. */
+/** Decodes labels with their hashes. Returns undefined if a label matches neither hash. */
 export function bitsOf(
 	hash: LabelHash,
 	labels: Uint8Array,

@@ -11,28 +11,28 @@ import { bitRows } from "./bits.ts";
 import { hashesOf } from "./labels.ts";
 
 export const NOTHING = new Uint8Array();
-/** Of a hash of many bytes, and of a seed. */
+/** The length of a hash or seed. */
 export const DIGEST_BYTES = 32;
 /** Among three parties, the size of a garbler's hashes that vouch for the other garbler's input labels. */
 export const VOUCHING_BYTES = 2 * SUMS * LABEL_BYTES;
 /** Among three parties, the size of the labels that mask a garbler's label sums. */
 export const MASK_BYTES = SUMS * LABEL_BYTES;
 
-/** By name: whole numbers from 0. */
+/** Nonnegative integer inputs, by name. */
 export type OwnNumbers = Readonly<Record<string, Float64Array>>;
 
-/** What a party has at the end. */
+/** A party's state after the computation. */
 export interface Finished {
-	/** Of all outputs' lanes, in order: the evaluator's labels, or the hashes of both of them, for 0 and for 1. */
+	/** For each output lane, the evaluator's label or a garbler's hashes of the labels for 0 and 1. */
 	readonly outputs: Uint8Array;
-	/** Hash of what all of them know: the garbled circuit. */
+	/** The hash of the garbled circuit, which all parties know. */
 	readonly common: Uint8Array;
 }
 
-/** Numbers whose labels a garbler gives out. */
+/** Inputs whose labels one garbler provides. */
 export interface HeldNumbers {
 	readonly by: Garbler;
-	/** Whose numbers they are. */
+	/** The index of their owner. */
 	readonly party: number;
 	readonly name: string;
 	readonly lanes: number;
@@ -53,24 +53,24 @@ export function lanesIn(numbers: readonly HeldNumbers[]): number {
 	return numbers.reduce((sum, { count }) => sum + count, 0);
 }
 
-/** The bits of a party's own numbers; zeros where it brings none. */
+/** Returns the bits of a party's own input, or zeros if it has none. */
 export function ownBits({ name, lanes, bits }: HeldNumbers, own: OwnNumbers): Uint8Array {
 	return bitRows(own[name] ?? new Float64Array(lanes), bits);
 }
 
-/** Key of the hash of labels: the context has something of everybody. */
+/** Derives the label hash key from the context, to which every party contributed. */
 export function hashKeyOf(context: Uint8Array): Uint8Array {
 	return hashFields("althing/label-hash/1", context).subarray(0, 16);
 }
 
-/** Fills labels with what follows from a seed of 32 bytes. */
+/** Fills labels from a 32-byte seed. */
 export function fillFrom(seed: Uint8Array, labels: Uint8Array): void {
 	forEachChunk(labels.length / 4, seed, (offset, words) =>
 		labels.set(new Uint8Array(words.buffer, words.byteOffset, words.byteLength), 4 * offset),
 	);
 }
 
-/** Hashes of the labels of all outputs' lanes, that for 0 and that for 1: who has a label learns from them what it means. */
+/** Returns the hashes of both labels of each output lane, with which a label can be decoded. */
 export function outputHashes(garbling: Garbling, hash: LabelHash, circuit: BooleanCircuit): Uint8Array {
 	const labels = ([0, 1] as const).map((bit) =>
 		joined([...circuit.outputs.values()].flat().map((row) => garbling.outputLabels(row, bit))),
@@ -99,14 +99,14 @@ export function sized(received: readonly Uint8Array[], from: number, bytes: numb
 	throw cheating("truncated", `sent ${message.length} bytes of a garbled circuit instead of ${bytes}`, from);
 }
 
-/** @param from certainly did it */
+/** @param from the index of the responsible party */
 export function cheating(code: string, what: string, from: number): AlthingError {
 	return new AlthingError(`mpc.${code}`, `The garbled computation was aborted: party ${from + 1} ${what}.`, {
 		places: [from],
 	});
 }
 
-/** @param isTold the parties were telling each other the result: who cheats has it */
+/** @param isTold the parties were exchanging outputs, so the cheater may have the result */
 export function otherGarbling(isTold = false): AlthingError {
 	return new AlthingError(
 		"mpc.other_garbling",

@@ -8,8 +8,8 @@ import { bitsOf } from "./labels.ts";
 import { cheating, hashKeyOf, noResult, otherGarbling, sized } from "./messages.ts";
 
 /**
- * What the parties' {@link Finished} outputs say together: by output, a number a lane.
- * @param received by place
+ * Combines the parties' {@link Finished} outputs into one number per output and lane.
+ * @param received by party index
  * @throws AlthingError `mpc.*`
  */
 export function readOutputs(
@@ -29,7 +29,7 @@ export function readOutputs(
 	const hash = new LabelHash(hashKeyOf(context));
 	const all = bitsOf(hash, labels, { use: "output", first: 0 }, hashes);
 	if (all === undefined) {
-		// Of two, the garbler may have sent a circuit that gives no result: nobody vouched for it.
+		// With two parties, the garbler may have sent a broken circuit, so neither can be blamed.
 		if (parties === 2) throw noResult();
 		throw cheating("wrong_label", "sent invalid output labels", evaluator);
 	}

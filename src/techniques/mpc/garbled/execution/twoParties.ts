@@ -46,7 +46,10 @@ import {
 const [GARBLER, EVALUATOR] = [0, 1];
 const SILENCE = [NOTHING, NOTHING];
 
-/** @param context of this attempt: 32 bytes that nobody could choose @throws AlthingError `mpc.*` */
+/**
+ * @param context 32 bytes that identify this attempt, and that no party could choose
+ * @throws AlthingError `mpc.*`
+ */
 export function* garbleForOne(
 	written: WrittenCircuit,
 	context: Uint8Array,
@@ -140,7 +143,7 @@ function setFrom(seed: Uint8Array, { inputs }: Garbling | Evaluation, numbers: r
 		);
 }
 
-/** Names who sent what does not hold together. */
+/** Blames the sender for an inconsistent oblivious transfer. */
 function transferring<Result>(from: number, transfer: () => Result): Result {
 	try {
 		return transfer();

@@ -24,7 +24,7 @@ const schema = z.strictObject({
 });
 type Choice = z.infer<typeof schema>;
 
-/** Of one site's records in a group: 10^9 at most. */
+/** One organization has at most 10^9 records in a group. */
 const COUNT_BITS = 30;
 
 export const largestGroups: GarbledProgram<Choice> = {
@@ -38,7 +38,7 @@ export const largestGroups: GarbledProgram<Choice> = {
 		const isEnough = circuit.not(isLess(circuit, records, constant(minimumRecords, records.length)));
 		const totals =
 			compared.measure === "records" ? records : sum(circuit.numbersOfEach("totals", TOTAL_BITS, lanes));
-		// Nothing is left of a group with too few records: it comes behind all others, and is not told.
+		// A group with too few records is zeroed, so it ranks last and is not revealed.
 		let left = totals.map((bit) => circuit.and(bit, isEnough));
 		for (let rank = 0; rank < Math.min(top, groupCount(by)); rank++) {
 			const { largest, place } = largestOf(circuit, left, lanes);
@@ -84,7 +84,7 @@ export const largestGroups: GarbledProgram<Choice> = {
 	},
 };
 
-/** Groups, and empty ones up to a power of two. */
+/** Returns the number of groups, padded to a power of two. */
 export function lanesFor(by: Choice["by"]): number {
 	return Math.max(2, lanesToOrder(groupCount(by)));
 }

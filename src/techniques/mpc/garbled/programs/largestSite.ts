@@ -29,7 +29,7 @@ export const largestSite: GarbledProgram<Choice> = {
 		const values = circuit.numbersOfEach("value", TOTAL_BITS, 1);
 		const like = values[0]?.[0] as Row;
 		for (const [i, own] of values.entries()) {
-			// Equal ones lead together; none leads with nothing.
+			// Tied organizations all lead, but a value of 0 never does.
 			let leads: Bit = isLess(circuit, constant(0, TOTAL_BITS), own);
 			for (const [j, other] of values.entries())
 				if (j !== i) leads = circuit.and(leads, circuit.not(isLess(circuit, own, other)));
@@ -46,7 +46,7 @@ export const largestSite: GarbledProgram<Choice> = {
 	}),
 };
 
-/** Grows with what is compared; 0 for too few records. */
+/** Encodes the measure as an order-preserving integer, or 0 for too few records. */
 function comparedNumber(choice: Choice, records: QueryRecords): number {
 	const { compared, minimumRecords } = choice;
 	if (compared.measure !== "mean") {

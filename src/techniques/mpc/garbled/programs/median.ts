@@ -69,7 +69,7 @@ export const median: GarbledProgram<Choice> = {
 		const cap = Math.max(2, sharedRowCap(choice.recordsPerSite));
 		const lanes = lanesToOrder(cap);
 		requireRoom(sorted.length, { key: "program.recordsPerSite", records: cap });
-		// As many values below all as above them leave the median where it is.
+		// Padding equally on both sides preserves the median.
 		const below = Math.floor((lanes - sorted.length) / 2);
 		const ascending = new Float64Array(lanes).fill(MAX_STEP, below);
 		ascending.set(sorted, below);

@@ -14,7 +14,7 @@ import { largestSite } from "../../garbled/programs/largestSite.ts";
 import type { Program, ProgramChoice } from "../../program.ts";
 import { capOf, groupCount } from "../../programs/common/recordGroups.ts";
 
-/** All pairs of them are compared. */
+/** The limit is low because all pairs of groups are compared. */
 const MAX_COMPARED_GROUPS = 100;
 const TOTALS = { least: 0n, largest: 2n ** BigInt(TOTAL_BITS) - 1n };
 
@@ -32,7 +32,7 @@ export const largestSiteUnderMpc = onShares(largestSite, () => [
 		);
 		const side = (which: 0 | 1) => values.at(pairs.map((pair) => pair[which]));
 		const reached = isAtLeast(side(0).minus(side(1)), [0n]).sum(sites - 1);
-		// Equal ones lead together; none leads with nothing.
+		// Tied organizations all lead, but a value of 0 never does.
 		const leads = isAtLeast(reached.plus(isAtLeast(values, [1n])), [BigInt(sites)]);
 		for (let i = 0; i < sites; i++) circuit.output(`leads/${i}`, leads.slice(i, i + 1).vector);
 	},

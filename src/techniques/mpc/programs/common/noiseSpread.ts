@@ -1,6 +1,6 @@
 /** Propagates the noise of differential privacy to derived values, by the delta method. */
 export interface Spread {
-	/** Null where the noise leaves nothing that it could follow from. */
+	/** Null if the noisy inputs give no defined value. */
 	readonly value: number | null;
 	/** Standard deviation of the noise's part, to first order (delta method). */
 	readonly standardError: number | null;

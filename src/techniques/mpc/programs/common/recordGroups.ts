@@ -15,7 +15,7 @@ import {
 } from "../../../queries/spec.ts";
 import { axisOf } from "../../../queries/tables.ts";
 
-/** Keys that programs on groups of records have alike. */
+/** The keys shared by programs on groups of records. */
 export const groupKeys = {
 	where: whereSchema,
 	minimumRecords: z
@@ -27,11 +27,11 @@ export const groupKeys = {
 			"results over fewer records are withheld. With joined columns, the result is withheld if fewer than about this many records account for a column's variance; normally distributed columns need about three times this many. No effect with differential privacy",
 		),
 	maximumRecordsPerSite: statedRecordCap.describe(
-		"public limit on the records of one organization, which refuses if its public size is larger. By default, the largest public size among the participants. No effect on differentially private or encrypted sums",
+		"public limit on one organization's records; an organization with a larger public size refuses the job. By default, the largest public size among the participants. No effect on differentially private or encrypted sums",
 	),
 };
 
-/** A comparison each takes some kilobytes of messages. */
+/** Each group needs a comparison, which takes a few kilobytes of messages. */
 const MAX_GROUPS = 4096;
 export const groupsSchema = z
 	.array(dimensionSchema)
@@ -50,7 +50,7 @@ export function capOf({ maximumRecordsPerSite }: Pick<GroupLimits, "maximumRecor
 	return recordCap(maximumRecordsPerSite, {});
 }
 
-/** Steps of the largest deviation: sums of values are whole numbers of these. */
+/** The fixed-point scale of a deviation. Sums are integers in these steps. */
 export const STEPS = 2 ** 20;
 /** Parts of a step. Exact jobs also add up what rounding to steps left over, in these. */
 export const FINE_STEPS = 2 ** 22;
@@ -78,7 +78,7 @@ export function groupCount(by: readonly Dimension[]): number {
 	return by.reduce((cells, one) => cells * cellCount(one), 1);
 }
 
-/** By group, the cell that it is in each column's; the last column runs fastest. */
+/** Returns each group's cell in every column. The last column varies fastest. */
 export function groupNames(dimensions: readonly Dimension[]): Record<string, string>[] {
 	return dimensions
 		.map(axisOf)
@@ -90,9 +90,10 @@ export function groupNames(dimensions: readonly Dimension[]): Record<string, str
 }
 
 /**
- * By group (the last dimension runs fastest) a site's records and, where a measure is given, the sums of their
- * deviations and of the squares of these, in {@link STEPS}, and the rests of these sums in {@link FINE_STEPS}.
- * @throws AlthingError `query.*`, of columns alone
+ * Returns an organization's number of records per group, with the last dimension varying fastest. With a
+ * measure, it also returns the sums of deviations and of their squares in {@link STEPS}, and their remainders
+ * in {@link FINE_STEPS}.
+ * @throws AlthingError `query.*`, about columns only
  */
 export function siteGroups(
 	records: QueryRecords,
@@ -137,5 +138,5 @@ function addSteps(wholes: Float64Array, rests: Float64Array, group: number, step
 
 export type SiteGroups = Readonly<Record<GroupSum | "deviationsRest" | "squaresRest", Float64Array>>;
 
-/** What a site's groups are summed up in: whole records, and {@link STEPS} of the largest deviation. */
+/** The sums of a group. Counts are in records, and the others in {@link STEPS}. */
 export type GroupSum = "records" | "deviations" | "squares";

@@ -12,7 +12,7 @@ import type { StageCircuit } from "../../stageCircuit.ts";
 import { JOINED_BITS, type Measure } from "../common/localMoments.ts";
 import type { ValidatedMoments } from "../common/validatedMoments.ts";
 
-/** Fourth powers have four times as many, and room in a comparison. */
+/** Fourth powers of weights have four times as many bits, and must fit a comparison. */
 const WEIGHT_BITS = 14;
 
 /**
@@ -59,8 +59,8 @@ export function joinedMoments(
 }
 
 /**
- * A site's table, one column after another, if all is 0 in columns that it says it has not: added to another's column its
- * numbers would be told together with that one's. Rounds: 2.
+ * Releases an organization's column-major table only if its unclaimed columns are zero. Otherwise it could
+ * add values to another organization's column, and learn from the result. Rounds: 2.
  */
 function heldToColumns(table: Numbers, has: Bits, site: number): Numbers {
 	if (!table.circuit.checksInputs) return table;
@@ -69,11 +69,11 @@ function heldToColumns(table: Numbers, has: Bits, site: number): Numbers {
 }
 
 /**
- * By column, whether no few records make up what is different in it: a correlation with a column that marks one record
- * tells that record's value in the other one. With w the deviations from the mean, over the root of the sum of their
- * squares, the sum of w^4 is 1 / k where k records are marked alike. So a single one makes up 1 / sqrt(k) of the variance
- * at most. Rounds: 11, and those of three comparisons.
- * @param byColumns one column after another
+ * Returns whether each column's variance is spread over enough records. A correlation with a column that
+ * marks one record would reveal that record's value in the other column. Let w be the deviations from the
+ * mean, normalized to unit length. If k records are marked equally, the sum of w^4 is 1 / k, and under that
+ * bound one record accounts for at most 1 / sqrt(k) of the variance. Rounds: 11, plus three comparisons.
+ * @param byColumns column-major
  */
 function areSpread(byColumns: Numbers, sums: Numbers, minimumRecords: number): Bits {
 	const { circuit, length } = byColumns;
@@ -93,7 +93,7 @@ function areSpread(byColumns: Numbers, sums: Numbers, minimumRecords: number): B
 		WEIGHT_BITS,
 	).within(-1, 1);
 	const fourths = sumsOfSquares(weights.times(weights, 2 * WEIGHT_BITS), columns);
-	// Weights are off by some units: that changes the sum by so much.
+	// The effect on the sum of the weights' rounding errors.
 	const error = 2 ** (5 - WEIGHT_BITS) / Math.sqrt(minimumRecords);
 	const threshold = BigInt(Math.floor(2 ** (4 * WEIGHT_BITS) * (1 / minimumRecords + error)));
 	return not(isAtLeast(fourths.within(0, 2), [threshold]));
@@ -105,15 +105,15 @@ export const JOINED_COLUMN_CHECKS: Revealed = {
 	what: "for each column, how many organizations hold it, whether it has missing values, and whether a few records account for its variance",
 };
 
-/** Columns that a result over joined records cannot be told with. */
+/** The joined columns that prevent a result. */
 export interface UnfitColumns {
 	readonly columnsOfNobody: readonly string[];
 	readonly columnsOfSeveral: readonly string[];
-	/** Few records make up what is different in them. */
+	/** Columns whose variance comes from only a few records. */
 	readonly columnsOfFewRecords: readonly string[];
 }
 
-/** What people are told instead of a result where not every column can be used; undefined where each can. */
+/** Returns the unusable columns to report instead of a result, or undefined if all are usable. */
 export function unfitColumns({ outputs }: Opened, columns: readonly Measure[]): UnfitColumns | undefined {
 	const { owners, fit } = outputs;
 	if (owners === undefined || fit === undefined || fit.every((one) => one === 1n)) return undefined;

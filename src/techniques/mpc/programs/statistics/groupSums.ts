@@ -19,8 +19,9 @@ import {
 const MIN_PRECISE = 1000;
 
 /**
- * Adds the sites' groups up and opens them: with noise where the job has a promise, else those with enough records.
- * One record moves each vector by one {@link STEPS} at most. Without a promise: the rounds of a comparison, and 1.
+ * Sums the organizations' groups and opens them: with noise under differential privacy, and otherwise only
+ * the groups with enough records. One record changes each vector by at most {@link STEPS}. An exact job takes
+ * the rounds of one comparison, plus 1.
  */
 export function openGroups(
 	circuit: StageCircuit,
@@ -88,7 +89,7 @@ export function revealedGroups(
 	];
 }
 
-/** What was opened of one group, in records: what one record can add to a number is 1. */
+/** The opened sums of each group, scaled so that one record contributes at most 1. */
 export interface OpenedGroups {
 	readonly law: NoiseLaw;
 	/** Whether numbers of the group were opened. */
@@ -131,7 +132,10 @@ function nearlyConstant(column: string): AnswerWarning {
 	};
 }
 
-/** An exact number as it is, and a noised one with its uncertainty; null for the mean or variance of no records. */
+/**
+ * Returns an exact value as a number and a noised one with its uncertainty; null for the mean or variance of
+ * no records.
+ */
 export function told(estimate: Estimate): number | Estimate | null {
 	if (Number.isNaN(estimate.value)) return null;
 	return estimate.standardError === 0 ? estimate.value : estimate;

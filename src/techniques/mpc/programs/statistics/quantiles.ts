@@ -38,16 +38,16 @@ const schema = z.strictObject({
 });
 type Choice = z.infer<typeof schema>;
 
-/** The grid has its square. */
+/** The branching factor of the search. The grid has PART^2 cells. */
 const PART = 64;
 const CELLS = PART * PART;
 /** Cells between the outermost quantiles, below which the result warns. */
 const MIN_SPAN = 16;
-/** A fraction of so many bits, rounded down so that a rank that it hits exactly is reached. */
+/** Fractions are rounded down to this many bits, so that an exact rank is still reached. */
 const FRACTION_BITS = 20;
-/** Of the tree that is opened with noise: 4^5 cells. */
+/** The depth of the noised tree, which has 4^5 cells. */
 const TREE_LEVELS = 5;
-/** Noise is added to whole numbers: so many stand for one record. */
+/** Noise is added to integers, so one record counts as this many units. */
 const TREE_UNITS = 1024;
 
 export const quantiles: Program<Choice> = {
@@ -136,7 +136,7 @@ function openCells(circuit: StageCircuit, choice: Choice): void {
 	const all = upTo.at([CELLS - 1]);
 	const shares = fractions.map((fraction) => Math.floor(fraction * 2 ** FRACTION_BITS) / 2 ** FRACTION_BITS);
 	const wanted = Numbers.constant(circuit, shares, FRACTION_BITS).times(all);
-	/** By fraction, whether each count is below its rank; the last count of a part need not be asked. */
+	/** Whether each count is below its fraction's rank. The last count of a part needs no comparison. */
 	const isBelow = (counts: Numbers) => isNegative(counts.minus(wanted.repeated(PART - 1)));
 
 	const ends = Array.from({ length: PART - 1 }, (_, part) => part * PART + PART - 1);
@@ -158,7 +158,7 @@ function openCells(circuit: StageCircuit, choice: Choice): void {
 	circuit.output("cells", cells.plus(1).times(isAtLeast(all, needed)).vector);
 }
 
-/** From bits 1, .. 1, 0, .. 0 in rows of 63, a 1 at the place of the first 0, in rows of 64. */
+/** Turns rows of 63 bits of the form 1, ..., 1, 0, ..., 0 into rows of 64 that mark the first 0. */
 function marksOf(below: Numbers): Numbers {
 	const [one, zero] = [below.length, below.length + 1];
 	const padded = Numbers.join([below, Numbers.constant(below.circuit, [1, 0])]);

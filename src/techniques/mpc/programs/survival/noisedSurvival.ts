@@ -1,7 +1,7 @@
 /** Kaplan-Meier curves from noised counts. */
 import type { Spread } from "../common/noiseSpread.ts";
 
-/** Below so many standard deviations of its noise a number at risk has no share of events. */
+/** A curve ends where the number at risk falls below this many standard deviations of its noise. */
 const MIN_DEVIATIONS = 5;
 /** The result warns if censoring inside intervals could change a curve by this much, and by its standard error. */
 const MAX_AMBIGUITY = 0.02;

@@ -27,7 +27,7 @@ import {
 	unknownMedians,
 } from "./survivalWarnings.ts";
 
-/** Noise is added to whole numbers: so many stand for one record. */
+/** Noise is added to integers, so one record counts as this many units. */
 const UNITS = 1024;
 /** With fewer, the log-rank test of a small subset loses its second digit. */
 const MIN_SURPLUS_BITS = 5;

@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../../crypto/error.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 
-/** @throws AlthingError `job.invalid` for a program that has no noise for what it opens */
+/** @throws AlthingError `job.invalid` if the job requests differential privacy */
 export function requireExactJob({ isPrivate }: StageCircuit, program: string): void {
 	if (isPrivate)
 		throw new AlthingError(

@@ -28,7 +28,7 @@ export function areShorter(x: Numbers, n: number, bound: number): Bits {
 	return areModerate.times(compareLengths(moderate, n, bound, CHECKED_BITS + guard, guard));
 }
 
-/** {@link areShorter}, with so many bits behind the point of each element and of the squared length. */
+/** Like {@link areShorter}, with the given fractional bits for the elements and the squared length. */
 function compareLengths(x: Numbers, n: number, bound: number, elementBits: number, squareBits: number): Bits {
 	const coarse = x.withFraction(elementBits);
 	const lengths = coarse

@@ -24,7 +24,7 @@ const schema = z
 	.refine(hasFullBatches, "each batch must have at least 4 rows per organization");
 type Choice = z.infer<typeof schema>;
 
-/** Of scores whose sign is asked for. */
+/** The fractional bits of scores whose sign is tested. */
 const SCORE_BITS = 8;
 
 export const logisticRegression: Program<Choice> = {

@@ -22,20 +22,20 @@ import { areShorter, holdsAlways, shortRows } from "./lengthChecks.ts";
 import { APPROXIMATE_STEPS, CLASSIFIER_L2, type LogisticChoice } from "./logisticKeys.ts";
 import { batchRows, featureNames, rowsOf, sharedRows } from "./trainingRecords.ts";
 
-/** For people, where a model was not bounded. */
+/** The reason shown to users if a model exceeded its bound. */
 export const DIVERGED = "the training diverged: use sigmoid: wide, a smaller rate or a larger l2";
 
-/** Of any record, while all numbers fit: the narrow polynomial makes some hundreds of it. */
+/** The largest score for which all values fit. The narrow polynomial maps it to several hundred. */
 const MAX_NARROW_SCORE = 64;
 
-/** Of any record, while all numbers fit. */
+/** Returns the largest score of any record for which all values fit their masks. */
 export function largestScore({ sigmoid }: Pick<LogisticChoice, "sigmoid">): number {
 	return sigmoid === "narrow" ? MAX_NARROW_SCORE : WIDE_RANGE;
 }
 
 const SCORE_BITS = 18;
 const MODEL_BITS = 20;
-/** Of public factors. */
+/** The fractional bits of public factors. */
 const FACTOR_BITS = 8;
 
 export interface TrainedModel {
@@ -60,7 +60,7 @@ export function trained(
 	const largestLength = largest / Math.sqrt(width);
 	const largestError = choice.sigmoid === "narrow" ? sigmoidBounds(largest).value + 1 : 2;
 	const largestGradient = largestError * rate * Math.sqrt(width);
-	// Batches differ by more than what it would gain, and the narrow polynomial does not bear it.
+	// Momentum does not help with mini-batches, and destabilizes the narrow polynomial.
 	const isAhead = solver === "newton" && batches === 1 && choice.sigmoid !== "narrow";
 	const perSite = rowsOf(choice).training;
 	const rows = sharedRows(circuit, "training", perSite, width, 1);
@@ -76,19 +76,19 @@ export function trained(
 			: plainStep(l2 * rate);
 
 	let model = Numbers.constant(circuit, [0], MODEL_BITS).repeated(width);
-	/** What the step begins with. */
+	/** The starting point of the step. */
 	let coefficients = model;
 	const checks: Numbers[] = [];
 	for (let step = 0; step < steps; step++) {
 		const part = parts[step % batches]!;
 		const shape = { rows: part.rows, inner: width, columns: 1 };
 		const probabilitiesOf = choice.sigmoid === "narrow" ? sigmoid : wideSigmoid;
-		// The model that training begins with says nothing of anybody.
+		// The initial model is public.
 		const probabilities =
 			step === 0
 				? Numbers.constant(circuit, [0.5], SCORE_BITS).repeated(part.rows)
 				: probabilitiesOf(part.byRows.matrixTimes(coefficients, shape, SCORE_BITS, largest));
-		// Divided by the number of rows: by the next power of two with the point, the rest as a factor.
+		// Divide by the number of rows: shift by the next power of two, and multiply by the remaining factor.
 		const doublings = Math.ceil(Math.log2(part.rows));
 		const errors = probabilities
 			.minus(part.targets)
@@ -110,7 +110,7 @@ export function trained(
 	return { coefficients: model, isBounded: holdsAlways(checks) };
 }
 
-/** Five eighths of the way from one model to the next beyond it. No cost: three bits more behind the point. */
+/** Extrapolates by 5/8 of the last step. This is free, and adds three fractional bits. */
 function beyond(before: Numbers, model: Numbers): Numbers {
 	return model
 		.scaled(13n)

@@ -61,9 +61,9 @@ const schema = z
 	.refine(hasFullBatches, "each batch must have at least 4 rows per organization");
 type Choice = z.infer<typeof schema>;
 
-/** Of hidden units, for any record: what decides how large all later numbers may be. */
+/** The bound on a hidden unit's score for any record. It determines all later ranges. */
 const MAX_SCORE = 30;
-/** Of an output's weights. */
+/** The bound on the norm of an output's weights. */
 const MAX_LENGTH = 7;
 const SCORE_BITS = 14;
 const WEIGHT_BITS = 18;
@@ -261,7 +261,7 @@ function paddingActivations(exists: Numbers, units: number): Numbers {
 	);
 }
 
-/** Hidden weights that differ, the same ones everywhere; outputs begin at 0. */
+/** Returns the initial network: distinct, deterministic hidden weights, and zero output weights. */
 function firstNetwork(circuit: StageCircuit, width: number, units: number, categories: number): Network {
 	const all = width * units;
 	const spread = publicPermutation(all, FIRST_WEIGHTS).map(
@@ -273,7 +273,7 @@ function firstNetwork(circuit: StageCircuit, width: number, units: number, categ
 	};
 }
 
-/** How many of the records that were not trained on get the highest output for their own category, in 2^-12. */
+/** Counts the test records whose own category gets the highest output, in units of 2^-12. */
 function tested(circuit: StageCircuit, choice: Choice, hidden: Numbers, outputs: Numbers) {
 	const units = choice.hidden;
 	const width = hidden.length / units;

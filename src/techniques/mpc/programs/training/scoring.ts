@@ -113,7 +113,7 @@ export const scoring: Program<Choice> = {
 	result({ l2 = CLASSIFIER_L2, recordsPerSite }, { outputs }) {
 		const { isBounded, isConverged } = outputs;
 		if (isBounded?.[0] === 0n) return { scores: null, ...diverged(DIVERGED) };
-		// Of this organization's records alone: of others nothing is opened here.
+		// Only this organization's own scores are opened here.
 		const own = Object.keys(outputs).find((name) => name.startsWith("scores/"));
 		const exists = outputs[own?.replace("scores", "exists") ?? ""] ?? [];
 		const mayBeCut = exists.length < sharedRowCap(recordsPerSite) && exists.at(-1)! > 0n;

@@ -63,7 +63,7 @@ export function hasFullBatches({
 	return recordsPerSite === undefined || batches * MIN_BATCH_ROWS <= recordsPerSite;
 }
 
-/** Rows of one site, by what they are for. */
+/** Returns one organization's numbers of training and test rows. */
 export function rowsOf({ recordsPerSite, heldOut, batches = 1 }: TrainingChoice): {
 	readonly all: number;
 	readonly training: number;
@@ -75,8 +75,8 @@ export function rowsOf({ recordsPerSite, heldOut, batches = 1 }: TrainingChoice)
 }
 
 /**
- * Names of a record's numbers, as every organization derives them.
- * @throws AlthingError `job.invalid` for a description whose features are tokens
+ * Returns the feature names, which every organization derives identically.
+ * @throws AlthingError `job.invalid` if the schema's features are tokens
  */
 export function featureNames(
 	{ features }: Pick<TrainingChoice, "features">,
@@ -91,12 +91,15 @@ export function featureNames(
 	return new FeatureEncoder(description.features).inputs;
 }
 
-/** Columns without whose values a record is left out; by the description others have a value that stands for them. */
+/**
+ * Returns the columns in which a missing value excludes the record. The schema's own features have
+ * substitutes.
+ */
 export function measuredFeatures({ features }: Pick<TrainingChoice, "features">): string[] {
 	return (features ?? []).map(({ column }) => column);
 }
 
-/** Writes a record's numbers. */
+/** Writes a record's features. */
 type FeatureReader = (row: number, into: Float64Array) => void;
 
 /** @throws AlthingError `query.unknown_column`, `query.not_numeric` */
@@ -125,19 +128,19 @@ export function featureReader(
 	};
 }
 
-/** Records in no order of the file's, which often goes by label; the same one every time. */
+/** Seeds a fixed shuffle, since files are often sorted by label. */
 const ORDER_SEED = sha256(new TextEncoder().encode("althing/mpc-training-order/1"));
 
-/** What a site shares for training: rows of features with a 1 at the end, and of what the model is to say. */
+/** An organization's training inputs: feature rows that end in a 1, and their targets. */
 export type TrainingInputs = Readonly<
 	Record<"training" | "trainingTargets" | "testing" | "testingTargets", Float64Array>
 >;
 
 /**
- * Rows are all 0 where the site has no record left: these are spread out, so that batches are alike.
- * @param outputs numbers that the model is to say of a record, written by `targets`
- * @param hasTarget whether a record has a target; others are not trained on
- * @param bits of a feature
+ * Builds an organization's rows. Padding rows are all zero and evenly spread, so that batches are alike.
+ * @param outputs the number of targets per record, written by `targets`
+ * @param hasTarget whether a record has a target; other records are skipped
+ * @param bits fractional bits of a feature
  * @throws AlthingError `mpc.many_records`
  */
 export function siteRows(
@@ -213,13 +216,13 @@ export function batchRows(
 	);
 }
 
-/** All sites' rows of a kind, under one another. */
+/** The training or test rows of all organizations, concatenated. */
 export interface SharedRows {
-	/** Rows of all sites. */
+	/** The total number of rows. */
 	readonly count: number;
 	readonly features: Numbers;
 	readonly targets: Numbers;
-	/** The numbers at these rows, by rows or by columns. */
+	/** Returns the features of these rows, in row-major or column-major order. */
 	at(rows: readonly number[], order?: "rows" | "columns"): Numbers;
 }
 
