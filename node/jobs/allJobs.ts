@@ -45,7 +45,7 @@ export class AllJobs implements JobService {
 		return this.#each((jobs) => jobs.waitingForPerson());
 	}
 
-	/** Their ids, the newest first. */
+	/** Returns the ids of matching completed jobs, newest first. */
 	completed(isWanted: (spec: ResolvedSpecification) => boolean): string[] {
 		return this.#each((jobs) => jobs.completed())
 			.filter(({ spec }) => isWanted(spec))
@@ -53,7 +53,7 @@ export class AllJobs implements JobService {
 			.map(({ jobId }) => jobId);
 	}
 
-	/** @throws AlthingError `federation.not_member` where there are none of its own either */
+	/** @throws AlthingError `federation.not_member` if the node has neither a federation nor jobs of its own */
 	async list(): Promise<JobSummary[]> {
 		const own = await this.#own.list();
 		const federated = own.length === 0 ? this.#member() : this.#federated();
@@ -108,18 +108,18 @@ export class AllJobs implements JobService {
 		return this.#each((jobs) => [jobs.running]).reduce((sum, count) => sum + count, 0);
 	}
 
-	/** What each job takes of the worker threads, and which ones wait for a place. */
+	/** Returns each job's use of the worker threads, and the queued jobs. */
 	load(): { readonly uses: readonly JobUse[]; readonly queued: readonly string[] } {
 		const loads = this.#each((jobs) => [jobs.load()]);
 		return { uses: loads.flatMap(({ uses }) => uses), queued: loads.flatMap(({ queued }) => queued) };
 	}
 
-	/** What a job that is taken up here has under this hash (hex), though the disk may have lost it. */
+	/** Returns the state with this hash (hex) from a running job's memory, even if it is missing on disk. */
 	state(hash: string): Uint8Array | undefined {
 		return this.#federated()?.state(hash);
 	}
 
-	/** Jobs that used a data set. */
+	/** Returns the ids of the jobs that used a dataset. */
 	using(dataset: string): string[] {
 		return this.#each((jobs) => jobs.using(dataset));
 	}
@@ -134,12 +134,12 @@ export class AllJobs implements JobService {
 		return [this.#own, ...(federated === undefined ? [] : [federated])].flatMap(read);
 	}
 
-	/** Whose job that would be. */
+	/** Returns the service that would run this specification. */
 	#taking({ spec }: { readonly spec: JsonObject }): Jobs {
 		return isAlone(spec) ? this.#own : this.#member();
 	}
 
-	/** Whose job that is. */
+	/** Returns the service that has this job. */
 	#with({ job }: { readonly job: string }): Jobs {
 		return this.#own.has(job) ? this.#own : this.#member();
 	}
@@ -154,7 +154,7 @@ export class AllJobs implements JobService {
 	}
 }
 
-/** Whatever else is wrong with a specification, its technique's own check says. */
+/** Whether a specification names a single-organization technique. The technique validates the rest. */
 function isAlone({ technique }: JsonObject): boolean {
 	return ALL_TECHNIQUES.some(({ name, alone }) => name === technique && alone);
 }

@@ -54,7 +54,7 @@ interface DecisionParts {
 	readonly exactResults: (job: Judged) => number;
 }
 
-/** A job that was proposed, or might be. */
+/** A proposed job or a draft. */
 type Judged = Pick<JobRuntime, "jobId" | "spec" | "charter" | "hasOldNoise"> & {
 	readonly proposal: { readonly submitter: PeerId };
 };
@@ -69,14 +69,14 @@ export class JobDecisions {
 		this.#parts = parts;
 	}
 
-	/** By policy, which may leave it to a person. */
+	/** Applies the policy, which accepts the job, refuses it or requires manual approval. */
 	async decide(job: JobRuntime): Promise<void> {
 		this.#beingJudged.add(job);
 		const judged = await this.#withinKeyQuota(job, await this.judge(job));
 		const isHeld = judged.decision === "accept" && (await this.#parts.keyChecks.holds(job.spec));
 		const verdict = this.#recounted(job, await this.#prepared(job, isHeld ? { decision: "ask" } : judged));
 		this.#beingJudged.delete(job);
-		// Decided by a person, or this node is being stopped, while it was planned.
+		// A person decided, or the node began to stop, while the job was being planned.
 		if (job.agreement.ownResponse !== undefined || job.paused) return;
 		if (verdict.decision === "accept") await this.respond(job, true, "within our policy", { by: "policy" });
 		else if (verdict.decision === "refuse")
@@ -88,13 +88,13 @@ export class JobDecisions {
 		}
 	}
 
-	/** Whether it can still be answered, and the policy has not. */
+	/** Whether the job is still open and awaits a person's decision. */
 	isLeftToPerson(job: JobRuntime): boolean {
 		return job.agreement.ownResponse === undefined && job.agreement.isOpen && !this.#beingJudged.has(job);
 	}
 
 	/**
-	 * For a person who has to decide: what the job would cost the budget here, and why it cannot be approved, if so.
+	 * Returns, for the approver, the job's local budget cost and any reason that it cannot be approved.
 	 * Undefined once it is decided.
 	 */
 	async outlook(job: JobRuntime): Promise<JobDetail["here"]> {
@@ -112,14 +112,20 @@ export class JobDecisions {
 		}
 	}
 
-	/** What a job would make of its data set's account here; undefined where it charges this organization nothing. */
+	/**
+	 * Returns the dataset's epsilon before and after a job. Undefined if the job charges this organization
+	 * nothing.
+	 */
 	costOf(spec: Judged["spec"], plan: JobPlan): ReturnType<typeof outlookOf> {
 		const { self, budgets } = this.#options;
 		if (plan.total.length === 0 || traitsOf(spec).bringsRecords?.(self.peer) === false) return undefined;
 		return outlookOf(budgets.ledger, { dataset: spec.data.set, costs: costsOf(plan) });
 	}
 
-	/** By a person, within the policy. @throws AlthingError `job.decided`, `job.refused_by_policy`, `job.no_starting_model` */
+	/**
+	 * Records a person's approval, if the policy allows the job.
+	 * @throws AlthingError `job.decided`, `job.refused_by_policy`, `job.no_starting_model`
+	 */
 	async approve(job: JobRuntime, caller?: Caller): Promise<void> {
 		requireUndecided(job);
 		const verdict = await this.judge(job);
@@ -135,21 +141,30 @@ export class JobDecisions {
 		]);
 	}
 
-	/** By a person. @throws AlthingError `job.decided` */
+	/**
+	 * Records a person's refusal.
+	 * @throws AlthingError `job.decided`
+	 */
 	async reject(job: JobRuntime, reason = "rejected by a person", caller?: Caller): Promise<void> {
 		requireUndecided(job);
 		this.#parts.keyChecks.decided(job.spec);
 		await this.#refuse(job, reason, { by: "person", caller });
 	}
 
-	/** The answer counts at once. Its entry is in the journal before its promise, and so before anybody hears it. */
+	/**
+	 * Sends the answer, which takes effect immediately. Its audit entry is journaled before its write-ahead
+	 * record, and so before any peer receives it.
+	 */
 	async respond(job: JobRuntime, accepts: boolean, reason: string, decision: Decision): Promise<void> {
 		const entered = this.#parts.entries.decided(job, accepts, decision);
 		job.respond(accepts, reason, this.#ownSize(job.spec));
 		await entered;
 	}
 
-	/** Who a job is planned for before its start. @throws AlthingError as {@link requireCharter} */
+	/**
+	 * Returns the participation to plan for before the job starts.
+	 * @throws AlthingError as {@link requireCharter}
+	 */
 	expected(spec: Judged["spec"], charter: Judged["charter"]): Participation {
 		return sizedFor(requireCharter(spec, charter), this.#ownSize(spec));
 	}
@@ -198,7 +213,7 @@ export class JobDecisions {
 		return keys > 0 && used + keys > keysPerYearOf(policy) ? { decision: "ask" } : verdict;
 	}
 
-	/** Nobody accepts a job without the model that it starts from; one that cannot be had now is left to a person. */
+	/** Fetches the starting model before accepting. If it is unavailable, the job needs manual approval. */
 	async #prepared(job: JobRuntime, verdict: Acceptance): Promise<Acceptance> {
 		if (verdict.decision !== "accept") return verdict;
 		try {
@@ -213,7 +228,7 @@ export class JobDecisions {
 		}
 	}
 
-	/** Jobs that were accepted while this one was planned have taken exact results, too. */
+	/** Rechecks the limit on exact results, because other jobs may have been accepted during planning. */
 	#recounted(job: JobRuntime, verdict: Acceptance): Acceptance {
 		if (verdict.decision === "refuse") return verdict;
 		const { policy, self } = this.#options;
@@ -221,7 +236,10 @@ export class JobDecisions {
 		return refusalByExactResults({ spec: job.spec, policy, self: self.peer, exactResults }) ?? verdict;
 	}
 
-	/** By charter, policy, data and budget. Nothing is answered. @param plan of the job, where it is known */
+	/**
+	 * Judges a job against the charter, policy, data and budget, without answering.
+	 * @param plan the job's plan, if already known
+	 */
 	async judge(job: Judged, plan?: JobPlan): Promise<Acceptance> {
 		const { jobId, spec, charter, proposal } = job;
 		const { submitter } = proposal;
@@ -251,7 +269,7 @@ export class JobDecisions {
 		return verdict.decision === "refuse" ? verdict : ((await this.#refusalByModels(job)) ?? verdict);
 	}
 
-	/** Nobody agrees to measure a model that it does not have. */
+	/** Refuses to evaluate a model that this node does not have. */
 	async #refusalByModels({ spec }: Judged): Promise<Acceptance | undefined> {
 		const { evaluates } = traitsOf(spec);
 		if (evaluates === undefined) return undefined;

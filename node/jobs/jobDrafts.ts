@@ -47,7 +47,10 @@ export class JobDrafts {
 		return { spec: resolved, charter, submitter: self.peer, who, plan, notices };
 	}
 
-	/** Whoever proposes a job gives the others the model that it starts from. @throws AlthingError `job.no_starting_model` */
+	/**
+	 * The submitter must have the starting model, because the others fetch it from there.
+	 * @throws AlthingError `job.no_starting_model`
+	 */
 	async #requireStart(spec: ResolvedSpecification): Promise<void> {
 		const { start } = traitsOf(spec);
 		if (start === undefined || (await this.#options.startingModels.find(start)) !== undefined) return;

@@ -37,12 +37,12 @@ export interface JobProgressOptions extends ExactRuleOptions {
 	readonly metrics: NodeMetrics;
 	readonly nowMs: () => number;
 	readonly publish: (event: { type: string; job?: string; data: JsonObject }) => void;
-	/** A round left a model behind; told again after a restart. */
+	/** Called with each round's model, and again after a restart. */
 	readonly onRound: (job: JobRuntime, model: RoundModel) => Promise<void>;
 	readonly onFatal: (error: unknown) => void;
 }
 
-/** What is known of all jobs, and what carries them out. */
+/** The stores and services that all jobs share. */
 export interface JobParts {
 	readonly states: JobStates;
 	readonly history: RoundHistory;
@@ -52,15 +52,18 @@ export interface JobParts {
 	readonly entries: JobEntries;
 	readonly work: LocalWork;
 	readonly runs: Runs;
-	/** A member proposes this job: somebody has to decide. */
+	/** Called when a job is proposed and needs a decision. */
 	readonly onProposed: (job: JobRuntime) => Promise<void>;
-	/** It takes part in nothing any more, and has given back its place. */
+	/** Called when a job has ended and released its slot. */
 	readonly onEnded: (job: JobRuntime) => void;
 }
 
 /** Gossip topic on which coordinators announce certified rounds. */
 export const ROUNDS_TOPIC = "rounds";
-/** Between two announcements of a job: every member checks and forwards each, and only one that is behind needs any. */
+/**
+ * The minimum time between a job's announcements. Every member verifies and forwards each one, but only a
+ * lagging node needs them.
+ */
 const ANNOUNCEMENT_PAUSE_MS = 2000;
 /** Stored as a reason and compared after a restart, so the wording must not change. */
 const MISSED = "the others started it without this organization";
@@ -69,9 +72,9 @@ const JOINABLE = "the job has started without this organization; approve it to j
 export class JobProgress {
 	readonly #options: JobProgressOptions;
 	readonly #parts: JobParts;
-	/** Jobs that wait for no more than links to participants. */
+	/** Jobs that are waiting only for participants to reconnect. */
 	readonly #outOfReach = new Set<string>();
-	/** By job. */
+	/** The time of each job's last announcement. */
 	readonly #announcedMs = new Map<string, number>();
 	/** Jobs that were reported to exceed their epsilon since this start. */
 	readonly #exceeding = new Set<string>();
@@ -146,13 +149,16 @@ export class JobProgress {
 				return;
 			case "done":
 				await this.setState(job, "completed");
-				// Not waited for: the others may still need answers of this participant.
+				// Not awaited, because the others may still need this participant to answer.
 				this.#finish(job).catch(this.#options.onFatal);
 				return;
 		}
 	}
 
-	/** Durable when it resolves. @param cause of an end, for the audit log */
+	/**
+	 * Changes a job's state. Durable when it resolves.
+	 * @param cause why the job ended, for the audit log
+	 */
 	async setState(
 		job: JobRuntime,
 		state: JobState,
@@ -160,7 +166,7 @@ export class JobProgress {
 		cause: { readonly code?: string; readonly caller?: Caller | undefined } = {},
 	): Promise<void> {
 		const { states, slots, keeping, entries, onEnded } = this.#parts;
-		// It is only taken up again for others that ask for its model: what goes wrong then changes nothing.
+		// A completed job is reopened only to serve its model, so later failures do not change its state.
 		if (states.of(job.jobId) === "completed" && state !== "completed") return;
 		const ends = isEnd(state) && states.of(job.jobId) !== state;
 		await Promise.all([
@@ -179,12 +185,12 @@ export class JobProgress {
 		this.#publish(job, { type: "job.state", data });
 	}
 
-	/** Whether it is on record that this organization did not answer while it could. */
+	/** Whether the stored state says that the job started without this organization's answer. */
 	wasMissed({ jobId, agreement }: JobRuntime): boolean {
 		return agreement.ownResponse === undefined && this.#parts.states.reasonOf(jobId) === MISSED;
 	}
 
-	/** Ends a job whose training diverges here, and that the others cannot go on with either. */
+	/** Ends a job whose local training diverged, if the others cannot complete a round without this node. */
 	endHopeless(job: JobRuntime): void {
 		const reason = this.#diverged.hopeless(job.jobId, job.spec.aggregation, this.#options.nowMs());
 		if (reason === undefined) return;
@@ -192,7 +198,7 @@ export class JobProgress {
 		job.endFor(reason);
 	}
 
-	/** Says that a job waits when too few participants are connected, and that it runs when they are back. */
+	/** Marks a job as waiting while too few participants are connected, and as running when they are back. */
 	async noteReach(job: JobRuntime): Promise<void> {
 		const id = job.jobId;
 		const state = this.#parts.states.of(id);
@@ -237,7 +243,7 @@ export class JobProgress {
 		const { states, slots, entries } = this.#parts;
 		if (job.participates && !states.hasEnded(job.jobId)) await entries.started(job);
 		const state = states.of(job.jobId);
-		// Others joined.
+		// A later generation: more members have joined.
 		if (generation > 0 && state !== "proposed") return;
 		if (job.participates) {
 			if (!job.paused && state !== "completed")
@@ -258,7 +264,7 @@ export class JobProgress {
 		const isEvaluation = round === rounds;
 		slots.progressed(job.jobId, nowMs());
 		this.#diverged.progressed(job.jobId);
-		// At the delta that the job promises, like the records of its executions.
+		// Stated at the job's delta, like its mechanism executions.
 		const epsilonSpent = await budgets.spentBy(job.spec.data.set, job.jobId, promise);
 		await Promise.all([
 			entries.released(job, finished, epsilonSpent),
@@ -281,7 +287,7 @@ export class JobProgress {
 		this.#publish(job, { type: "job.epsilon_exceeded", data: { message, epsilonSpent } });
 	}
 
-	/** After the last round; a failure leaves what there is as it was, and the next start tries again. */
+	/** Personalizes the model after the last round. A failure changes nothing, and the next startup retries. */
 	async #finish(job: JobRuntime): Promise<void> {
 		try {
 			if (await job.run?.finish?.()) {
@@ -316,7 +322,7 @@ export class JobProgress {
 		if (!isLast && nowMs() - (this.#announcedMs.get(jobId) ?? -Infinity) < ANNOUNCEMENT_PAUSE_MS) return;
 		this.#announcedMs.set(jobId, nowMs());
 		network.announce(ROUNDS_TOPIC, encodeCanonical({ jobId, round })).catch((error: unknown) => {
-			// Only a hint: members learn of the round from the others' messages as well.
+			// The announcement is only a hint: members also learn of the round from other messages.
 			log.debug({ err: error }, "a round could not be announced");
 		});
 	}

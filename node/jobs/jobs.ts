@@ -50,7 +50,7 @@ import { judgeDraft } from "./status/jobCheck.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
 import { LocalWork } from "./tasks/localWork.ts";
 
-/** A job that certified no round for this long lends its place to the next, while others are queued. */
+/** A job that certifies no round for this long lends its slot to the next queued job. */
 const SLOT_PATIENCE_MS = 120_000;
 const SLOT_CHECK_MS = 5_000;
 const roundAnnouncementSchema = z.strictObject({ jobId: z.string().max(64), round: z.int().min(0) });
@@ -141,19 +141,20 @@ export class Jobs implements Omit<JobService, "check"> {
 		});
 	}
 
-	/** Takes up every job that the journal knows. */
+	/** Restores every job in the journal. */
 	static async open(options: JobsOptions): Promise<Jobs> {
 		const { store, nowMs, records } = options;
 		const jobs = new Jobs(options, await JobStates.open(store, nowMs), new RoundHistory(store, options.of));
 		jobs.#unsubscribe.push(() => jobs.#clock.stop());
 		await jobs.#recovery.recover();
 		await jobs.#work.deleteFilesOfEnded((jobId) => jobs.#states.hasEnded(jobId));
-		// In one go: a message about a job that is not taken up yet would start it anew, without its promises.
+		// Restore all jobs before listening. Otherwise a message could start a job afresh, without its
+		// write-ahead records.
 		for (const [kind, written] of records) {
 			if (!kind.startsWith("agreement/") || jobs.#states.isForgotten(kind.slice("agreement/".length)))
 				continue;
 			const proposal = proposalAmong(written);
-			// The journal may know jobs of another federation, and this organization's own.
+			// The journal may also hold single-organization jobs, and jobs of another federation.
 			if (proposal?.federationId === options.federationId) jobs.#take(proposal, written);
 		}
 		jobs.#listen();
@@ -166,7 +167,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			network.onMessage("agreement/", (from, channel, packet) => {
 				const job = this.#jobs.get(channel.slice("agreement/".length));
 				if (job !== undefined) job.receiveAgreement(from, packet);
-				// Its submitter repeats a proposal that is dropped.
+				// The submitter resends a dropped proposal.
 				else if (!this.#stopping) this.#receiveUnknown(from, packet.body);
 			}),
 			...this.#runs.channels.map((prefix) =>
@@ -193,7 +194,10 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#unsubscribe.push(() => clearInterval(slotCheck));
 	}
 
-	/** Begins nothing more. @returns as {@link RoundsInFlight.finish} */
+	/**
+	 * Stops starting new work and lets the current rounds finish.
+	 * @returns as {@link RoundsInFlight.finish}
+	 */
 	drain(deadlineMs: number): Promise<string[]> {
 		this.#stopping = true;
 		this.#inFlight = new RoundsInFlight(this.#jobs.values(), this.#states, this.#options.log);
@@ -211,12 +215,12 @@ export class Jobs implements Omit<JobService, "check"> {
 		return [...this.#jobs.keys()].filter((jobId) => this.#states.isRunning(jobId)).length;
 	}
 
-	/** What each job takes of the worker threads, and which ones wait for a place. */
+	/** Returns each job's use of the worker threads, and the queued jobs. */
 	load(): { readonly uses: readonly JobUse[]; readonly queued: readonly string[] } {
 		return { uses: this.#work.uses.all(), queued: this.#slots.queue };
 	}
 
-	/** What the job that is taken up here has under this hash (hex), though the disk may have lost it. */
+	/** Returns the state with this hash (hex) from a running job's memory, even if it is missing on disk. */
 	state(hash: string): Uint8Array | undefined {
 		for (const { run } of this.#jobs.values()) {
 			const state = run?.held?.(hash);
@@ -225,14 +229,14 @@ export class Jobs implements Omit<JobService, "check"> {
 		return undefined;
 	}
 
-	/** Whether a beacon may be drawn, as far as this node knows: the start is decided, or the sum of the round. */
+	/** Whether a beacon may be drawn: this node knows that the job's start, or the round's sum, is decided. */
 	isDue({ jobId, round }: BeaconOccasion): boolean {
 		const job = this.#jobs.get(jobId);
 		if (round === undefined) return job?.agreement.started !== undefined;
 		return job?.run?.isDecided?.(round) === true;
 	}
 
-	/** Jobs that used a data set. */
+	/** Returns the ids of the jobs that used a dataset. */
 	using(dataset: string): string[] {
 		return [...this.#jobs.values()].filter((job) => job.spec.data.set === dataset).map((job) => job.jobId);
 	}
@@ -242,12 +246,15 @@ export class Jobs implements Omit<JobService, "check"> {
 		return [...this.#jobs.values()].filter(hasExactResult).map((job) => job.spec.data.set);
 	}
 
-	/** Whether an id begins so. */
+	/** Whether any job id starts with this prefix. */
 	has(prefix: string): boolean {
 		return [...this.#jobs.keys()].some((jobId) => jobId.startsWith(prefix));
 	}
 
-	/** @throws AlthingError `job.not_found` for none, or several */
+	/**
+	 * Returns the job whose id starts with this prefix.
+	 * @throws AlthingError `job.not_found` unless exactly one matches
+	 */
 	find(prefix: string): JobRuntime {
 		const exact = this.#jobs.get(prefix);
 		if (exact !== undefined) return exact;
@@ -287,7 +294,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		};
 	}
 
-	/** What this organization would answer to its own job, and what that costs. Throws as {@link submit} does. */
+	/** Returns this organization's verdict on a draft, with its cost. Throws as {@link submit} does. */
 	async judge(spec: JsonObject): Promise<JobCheck> {
 		return judgeDraft(await this.#drafts.draft(spec, this.#options.charter()), this.#decisions);
 	}
@@ -317,7 +324,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		return this.#protocols.training(spec);
 	}
 
-	/** To be approved, or to be let go on. */
+	/** Returns the jobs that need approval, or consent to continue. */
 	waitingForPerson(): JobRuntime[] {
 		return [...this.#jobs.values()].filter(
 			(job) =>
@@ -361,7 +368,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		return this.#reports.summary(job);
 	}
 
-	/** The submitter's abort ends the job everywhere; another organization's takes only itself out. */
+	/** Aborts a job. The submitter's abort ends it everywhere; any other organization only withdraws. */
 	async abort(
 		params: { job: string; reason?: string | undefined },
 		context?: CallContext,
@@ -421,7 +428,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		return records;
 	}
 
-	/** Jobs whose turn has come begin. */
+	/** Starts the queued jobs that get a slot. */
 	#admitNext(): void {
 		if (this.#stopping) return;
 		for (const id of this.#slots.next(this.#nowMs)) {
@@ -452,7 +459,10 @@ export class Jobs implements Omit<JobService, "check"> {
 		}
 	}
 
-	/** @param caller who submits it here */
+	/**
+	 * Creates and opens the runtime of a proposal.
+	 * @param caller the submitter, if the job was submitted on this node
+	 */
 	#take(proposal: JobProposal, agreementRecords: readonly Uint8Array[], caller?: Caller): JobRuntime {
 		const options = this.#options;
 		const charter = options.charterByHash(proposal.charterHash);
@@ -463,7 +473,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			);
 		}
 		const jobId = jobIdOf(proposal);
-		// Not before: it wakes the node ten times a second.
+		// Started only when there is a job, because it wakes the node ten times a second.
 		this.#clock.start();
 		const job = new JobRuntime(
 			proposal,
@@ -485,7 +495,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				startingParameters: (runtime) => this.#starting.of(runtime),
 				blobs: options.store.blobs,
 				plan: (spec, who) =>
-					// A completed job is planned only to be shown, whatever this node's limits are by now.
+					// A completed job is planned only for display, so the current limits do not apply.
 					this.#states.of(jobId) === "completed"
 						? this.#work.plan(spec, who, proposal.submitter)
 						: this.#decisions.startedPlan(spec, who, proposal.submitter),
@@ -508,7 +518,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		);
 		this.#jobs.set(jobId, job);
 		if (this.#isCompleted(job) || this.#progress.wasMissed(job)) job.agreement.end();
-		// Not waited for: the proposal is journaled after it, before anything is said of the job.
+		// Not awaited: the proposal is journaled after this entry, and before any message about the job is sent.
 		if (agreementRecords.length === 0) this.#entries.proposed(job, caller).catch(options.onFatal);
 		job.open();
 		return job;
@@ -518,7 +528,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		return this.#states.of(jobId) === "completed";
 	}
 
-	/** An organization's own model may still have to be finished. */
+	/** Whether nothing is left to do. A completed job may still have to personalize its model. */
 	#isOver(job: JobRuntime): boolean {
 		return this.#isCompleted(job) && !traitsOf(job.spec).personalizes;
 	}
@@ -540,7 +550,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				log.warn({ peer: from }, "dropped a job proposal under a superseded charter");
 				return;
 			}
-			// Limits go by submitter, and anybody can make up keys: each proposal that is taken up is an entry in the log.
+			// Limits are per submitter, and keys are free to create. Each accepted proposal adds an audit entry.
 			if (charter !== undefined && memberOf(charter, proposal.submitter) === undefined) {
 				log.warn({ peer: from }, "dropped a job proposal from a non-member");
 				return;
@@ -558,7 +568,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		}
 	}
 
-	/** A member's jobs that have not started, from the oldest to the newest. */
+	/** Returns a member's unstarted jobs, oldest first. */
 	#unstartedOf(submitter: PeerId): UnstartedJob[] {
 		return [...this.#jobs.values()]
 			.filter(
@@ -570,7 +580,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			});
 	}
 
-	/** Nothing of the job is kept but that it is not to be taken up again. */
+	/** Forgets a job, keeping only a marker so that it is never restored. */
 	#drop(jobId: string): void {
 		const job = this.#jobs.get(jobId);
 		if (job === undefined) return;
@@ -579,7 +589,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#dropped = Promise.all([this.#dropped, job.stop(), ...forgotten]).catch(this.#options.onFatal);
 	}
 
-	/** A certified round announced by its coordinator: a node that is behind asks for it. */
+	/** Handles a coordinator's announcement of a certified round. A lagging node requests the result. */
 	#heardOfRound(from: PeerId, body: Uint8Array): void {
 		let announced: z.infer<typeof roundAnnouncementSchema>;
 		try {
@@ -591,7 +601,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#jobs.get(announced.jobId)?.heardOfRound(from, announced.round);
 	}
 
-	/** Its place goes to the next job, and its submitter may propose others. */
+	/** Gives the job's slot to the next job, and prunes its submitter's ended proposals. */
 	#onEnded({ proposal: { submitter } }: JobRuntime): void {
 		this.#admitNext();
 		if (submitter !== this.#options.self.peer)

@@ -17,7 +17,7 @@ import type { JobsOf } from "./runs/runs.ts";
 import type { LocalStates } from "./tasks/localStates.ts";
 import type { WorkerResult, WorkerTask } from "./tasks/trainingTasks.ts";
 
-/** What the jobs need of the daemon. */
+/** The job service's dependencies. */
 export interface JobsOptions extends JobProgressOptions {
 	readonly self: SigningKey;
 	readonly network: Network;
@@ -28,31 +28,31 @@ export interface JobsOptions extends JobProgressOptions {
 	readonly siteStates: LocalStates;
 	readonly startingModels: StartingModels;
 	readonly policy: JobPolicy;
-	/** What this organization declares about itself, for jobs that select by it. */
+	/** The characteristics that this organization declares for participant selection. */
 	readonly characteristics: Characteristics;
 	readonly backend: BackendName;
 	readonly limits: JobLimits;
 	readonly timing: LeaderTiming;
 	readonly gatherMs: number;
-	/** Of files with what this organization alone learns from jobs. */
+	/** The directory for results that only this organization learns, such as PSI output. */
 	readonly resultsDirectory: string;
 	readonly federationId: string;
 	/** The charter in force, and any earlier version by its hash. */
 	readonly charter: () => Charter;
 	readonly charterByHash: (hash: Uint8Array) => Charter | undefined;
-	/** From the federation's key; absent for an organization's own jobs. */
+	/** Beacons from the federation's key; absent for single-organization jobs. */
 	readonly beacons?: JobBeacons | undefined;
 	/** Journal records by kind, as read at start. */
 	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
-	/** Whose jobs these are. */
+	/** Whether these are federation jobs or single-organization jobs. */
 	readonly of: JobsOf;
 }
 
-/** What jobs may take of this node, from its configuration. */
+/** Resource limits for jobs, from node.yaml. */
 interface JobLimits {
-	/** Jobs that train at the same time. */
+	/** The number of jobs that may run concurrently. */
 	readonly running: number;
 	readonly taskSeconds: number;
-	/** Of a message that it takes at once. */
+	/** The largest message that this node accepts. */
 	readonly messageBytes: number;
 }

@@ -22,9 +22,9 @@ import { requireCharter } from "./admission/acceptance.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
 
-/** Where no member is connected, and of what nobody measures. */
+/** Assumed link properties. Bandwidth is never measured, and round trip time only to connected members. */
 const UNKNOWN_LINK = { roundTripMs: 40, megabitsPerSecond: 100 } as const;
-/** Where this organization has no such data set. */
+/** The assumed size if this organization does not have the dataset. */
 const UNKNOWN_RECORDS = 10_000;
 
 type Given = Omit<JobPlanRequest, "spec">;
@@ -45,7 +45,7 @@ export class Protocols {
 	}
 
 	/**
-	 * A job as it is proposed: with the quickest protocol, where its file leaves the choice.
+	 * Resolves an automatic protocol choice to the fastest protocol.
 	 * @throws AlthingError `job.invalid`, `job.below_privacy_floor`
 	 */
 	async named(job: OpenJob): Promise<OpenJob> {
@@ -73,7 +73,10 @@ export class Protocols {
 		};
 	}
 
-	/** Undefined for other techniques. @throws AlthingError `job.invalid`, `job.below_privacy_floor` */
+	/**
+	 * Resolves a training job; undefined for other techniques.
+	 * @throws AlthingError `job.invalid`, `job.below_privacy_floor`
+	 */
 	async training(job: OpenJob): Promise<ProposedTraining | undefined> {
 		if (!ALL_TECHNIQUES.some(({ name, trains }) => trains && name === job.technique)) return undefined;
 		const { charter, datasets } = this.#options;
@@ -88,7 +91,7 @@ export class Protocols {
 
 	#circumstances(job: OpenJob, { records, ...link }: Given, known?: Participation): Circumstances {
 		const { charter, datasets, network } = this.#options;
-		// Whoever reads the plan or the protocol's name learns of the size: it is the public one.
+		// The plan and the chosen protocol reveal something about the size, so use the public size.
 		const own = datasets.offered(String((job.data as { readonly set?: unknown } | undefined)?.set));
 		const rules = charter();
 		const who = known ?? requireCharter(anyReading(job, own?.description, rules.members.length), rules);

@@ -4,12 +4,12 @@ import type { Logger } from "../logging/logger.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { JobStates } from "./state/jobStates.ts";
 
-/** For what no event of a job tells, such as an abort or a lost link. */
+/** The polling interval for changes that emit no job event, such as an abort or a lost connection. */
 const CHECK_MS = 100;
 
 /**
- * A job leaves when its round's sum is opened and applied. It does not wait for the round's certificate: that is the
- * next round's decision, by when this site has paid for another sum, which needs its shares to be opened.
+ * A job stops once its round's sum is unmasked and applied. It does not wait for the certificate, which is
+ * the next round's decision. By then this node would have paid for another sum that needs its shares.
  */
 export class RoundsInFlight {
 	readonly #states: Pick<JobStates, "of" | "isRunning">;
@@ -23,7 +23,10 @@ export class RoundsInFlight {
 		for (const job of jobs) if (states.isRunning(job.jobId)) this.#rounds.set(job, roundOf(job.run));
 	}
 
-	/** Resolves when all have ended, or at the deadline. @returns ids of the jobs that are still in their round */
+	/**
+	 * Resolves when all rounds have ended, or at the deadline.
+	 * @returns the ids of the jobs that are still in a round
+	 */
 	async finish(deadlineMs: number): Promise<string[]> {
 		const checkAll = () => {
 			for (const job of this.#rounds.keys()) this.check(job);
@@ -38,12 +41,12 @@ export class RoundsInFlight {
 		return [...this.#rounds.keys()].map(({ jobId }) => jobId);
 	}
 
-	/** Call at each event of the job, so that it leaves before the next round is charged for. */
+	/** Call on each job event, so that the job stops before the next round is charged. */
 	check(job: JobRuntime): void {
 		const round = this.#rounds.get(job);
 		if (round === undefined || this.#isInFlight(job, round)) return;
 		this.#rounds.delete(job);
-		// A completed job goes on answering the others.
+		// A completed job keeps answering the others.
 		if (!this.#states.isRunning(job.jobId)) return;
 		this.#log.info({ job: job.jobId, roundsApplied: roundOf(job.run) }, "job drained");
 		// Stopping the job waits for this pause, and reports its failure.

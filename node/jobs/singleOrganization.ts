@@ -9,12 +9,12 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
 import type { Network } from "../network/port.ts";
 
-/** Names it in proposals; no founding charter has this hash. */
+/** Returns the federation id for this organization's own proposals. No founding charter has this hash. */
 export function ownFederationId(self: PeerId): string {
 	return toHex(hashFields("althing/organization-alone/1", self));
 }
 
-/** The organization's policy and budgets are the rules: the charter adds none. */
+/** Returns a permissive charter. The organization's policy and budgets set the limits. */
 export function ownCharter(self: PeerId, organization: string): Charter {
 	return {
 		format: "althing/charter/1",
@@ -39,7 +39,7 @@ export function ownCharter(self: PeerId, organization: string): Charter {
 	};
 }
 
-/** Nobody is there, and nobody comes. */
+/** Returns a network without peers. */
 export function nobodyElse(self: PeerId): Network {
 	const unreachable = async (to: PeerId): Promise<never> => {
 		throw new AlthingError("network.unreachable", `${to} cannot be reached from a single-organization job`, {

@@ -21,20 +21,23 @@ import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { declaredSize, sizedFor } from "./declaredSize.ts";
 import { charterMinimumOf, participationOf, requireSafeChoice } from "./selection.ts";
 
-/** The organization's limits, from its configuration. */
+/** The organization's limits on jobs, from node.yaml. */
 export interface JobPolicy {
 	readonly maximumEpsilon: number;
 	readonly maximumDelta: number;
 	readonly techniques: readonly string[];
-	/** Data sets it lends. */
+	/** The datasets that jobs may use. */
 	readonly dataSets: "all" | readonly string[];
 	readonly maximumParameters: number;
 	readonly maximumMemoryMiB: number;
-	/** Jobs with exact results that one data set takes part in within 365 days. */
+	/** The maximum number of jobs with exact results per dataset within 365 days. */
 	readonly exactResultsPerYear: number;
-	/** Keys tested exactly against one dataset within 365 days, beyond which a person decides. */
+	/**
+	 * The number of keys that may be tested exactly against one dataset within 365 days without manual
+	 * approval.
+	 */
 	readonly keysQueriedPerYear?: number | undefined;
-	/** `allow` where absent. */
+	/** Defaults to `allow`. */
 	readonly exactDisclosures?: ExactDisclosureRule;
 	readonly maximumQueryEpsilon?: number | undefined;
 	readonly autoApproveJobs: boolean;
@@ -45,10 +48,11 @@ export type Acceptance =
 	| { readonly decision: "refuse"; readonly reason: string; readonly code: string };
 
 /**
- * Checks a specification against the charter's floor: a job that breaks it is refused by
- * everybody, so its submitter is told at once.
- * @returns who the job is to be planned for: every member, taking part
- * @throws AlthingError `job.below_privacy_floor`, `job.cohort_too_small`, `job.invalid`, `aggregation.no_parameters`
+ * Checks a specification against the charter's privacy floor. Every member would refuse a violation, so the
+ * submitter learns of it immediately.
+ * @returns the participation to plan for, assuming that every member takes part
+ * @throws AlthingError `job.below_privacy_floor`, `job.cohort_too_small`, `job.invalid`,
+ *   `aggregation.no_parameters`
  */
 export function requireCharter(spec: ResolvedSpecification, charter: Charter): Participation {
 	const { privacyFloor } = charter.rules;
@@ -84,13 +88,13 @@ export function requireCharter(spec: ResolvedSpecification, charter: Charter): P
 	const charterMinimum = charterMinimumOf(spec, charter, charter.members.length);
 	if (minimum !== undefined && minimum > charter.members.length)
 		refuse(`it requires ${minimum} survivors of ${charter.members.length} members`);
-	// A smaller sum tells more about each of its parts: the charter's threshold is a floor.
+	// A sum of fewer inputs reveals more about each, so the charter's threshold is a minimum.
 	if (minimum !== undefined && minimum < charterMinimum)
 		refuse(`it would reveal sums over ${minimum} participants, but the charter requires ${charterMinimum}`);
 	requireSafeChoice(spec, charter);
 	traitsOf(spec).requireSafe?.(charter.members.length);
 	const who = participationOf(spec, charter, charter.members.length);
-	// A large cohort needs a graph that its numbers allow: better refused now than at the first round.
+	// A large cohort may have no secure masking graph. Refuse it here, not in the first round.
 	cohortSecurityOf(spec, who);
 	return who;
 }
@@ -100,13 +104,16 @@ function exactDisclosureOf(spec: ResolvedSpecification): string | undefined {
 	return exactItems(disclosureOf(spec))[0]?.what;
 }
 
-/** Sizes a job's noise for its participants, away from the event loop. @throws AlthingError as `planJob` does */
+/**
+ * Calibrates a job's noise for its participants, off the event loop.
+ * @throws AlthingError as `planJob` does
+ */
 export type Planner = (spec: ResolvedSpecification, who: Participation) => Promise<JobPlan>;
 
 /**
- * An update that no message has room for would fail in every round, without a word to who proposed the job.
- * @param messageBytes that this organization takes at once
- * @throws AlthingError `job.message_too_large` naming both sizes
+ * Rejects a job whose updates exceed the message limit. It would otherwise fail silently in every round.
+ * @param messageBytes the largest message that this organization accepts
+ * @throws AlthingError `job.message_too_large`, with both sizes
  */
 export function requireMessageRoom(plan: Pick<JobPlan, "messageBytes">, messageBytes: number): void {
 	if (plan.messageBytes <= messageBytes) return;
@@ -122,28 +129,28 @@ interface Judgement {
 	readonly spec: ResolvedSpecification;
 	readonly charter: Charter;
 	readonly policy: JobPolicy;
-	/** Of a message that this organization takes at once. */
+	/** The largest message that this organization accepts. */
 	readonly messageBytes: number;
 	readonly ledger: BudgetLedger;
 	readonly plan: Planner;
-	/** A registered data set; undefined where there is none of that name. */
+	/** Looks up a registered dataset by name. */
 	readonly dataset: (name: string) =>
 		| {
 				readonly trainingRows: number;
 				readonly heldOutRows: number;
 				readonly description: DatasetSchema;
 				readonly columns?: readonly string[];
-				/** Of a set whose records are read in passes. */
+				/** Present if the dataset is streamed from its source. */
 				readonly stream?: {
-					/** Memory that a job takes for them. */
+					/** The memory that a job needs for streaming. */
 					readonly bytes: number;
-					/** Why a job's rounds cannot be fed that way, if they cannot. */
+					/** Returns why the job cannot run on streamed records, if it cannot. */
 					refusal(passes: Passes): AlthingError | undefined;
 				};
 		  }
 		| undefined;
 	readonly jobId: string;
-	/** Jobs with exact results that the data set has taken part in within 365 days, other than this one. */
+	/** The number of other jobs with exact results on this dataset within 365 days. */
 	readonly exactResults: () => number;
 	readonly submitter: PeerId;
 	readonly self: PeerId;
@@ -165,8 +172,9 @@ function refusalBy(error: unknown, code: string): Refusal {
 }
 
 /**
- * This organization's answer. `submitter` is asked no second time for its own job, unless a rule requires approval of
- * exact disclosures. What costs time is done last: a proposal is anybody's, and most that are refused need no plan.
+ * Returns this organization's answer to a job. Its own jobs need no further approval, unless a rule requires
+ * approval of exact disclosures. Expensive checks come last, because any member can propose a job and most
+ * refusals need no plan.
  */
 export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	const { spec, charter, policy, ledger } = input;
@@ -201,12 +209,12 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	} catch (error) {
 		return refuse("budget.no_account", error instanceof Error ? error.message : String(error));
 	}
-	// Submitting is a data scientist's act and no approval, so this holds for the organization's own jobs too.
+	// Submitting a job is not an approval, so this rule also applies to the organization's own jobs.
 	const rules = [charter.rules.privacyFloor.exactDisclosures, policy.exactDisclosures];
 	if (rules.includes("require_approval") && exactDisclosureOf(spec) !== undefined) return { decision: "ask" };
 	const { start } = traitsOf(spec);
-	// Nobody could choose random parameters. Chosen ones can make single records stand out in the first sums, and
-	// where no noise covers them a policy cannot tell such a model from an honest one.
+	// Chosen starting parameters, unlike random ones, can make individual records stand out in the first sums.
+	// Without noise, a policy cannot distinguish such a model from an honest one.
 	const isForPerson = start !== undefined && !start.noised;
 	const isAccepted = (policy.autoApproveJobs && !isForPerson) || input.submitter === input.self;
 	return { decision: isAccepted ? "accept" : "ask" };
@@ -248,13 +256,19 @@ function refusalByPolicy(spec: ResolvedSpecification, policy: JobPolicy): Refusa
 	return undefined;
 }
 
-/** Whether this organization's records take part in a job with exact results: such jobs are counted. */
+/**
+ * Whether a job computes exact results from this organization's records. Such jobs count toward a yearly
+ * limit.
+ */
 export function answersExactly(spec: ResolvedSpecification, self: PeerId): boolean {
 	const { isExact = false, bringsRecords } = traitsOf(spec);
 	return isExact && (bringsRecords?.(self) ?? true);
 }
 
-/** Repeated questions are an oracle that no protocol can close: they are counted and limited. */
+/**
+ * Enforces the yearly limit on exact results. Repeated exact queries are an oracle that no protocol can
+ * prevent.
+ */
 export function refusalByExactResults({
 	spec,
 	policy,

@@ -14,25 +14,25 @@ interface Asked {
 	readonly dataset: string;
 	readonly costs: readonly Cost[];
 	readonly jobId: string;
-	/** Who would spend it. */
+	/** The submitter that would spend the budget. */
 	readonly analyst: PeerId;
 	/** ISO time. */
 	readonly at: string;
 }
 
-/** What all rounds of a plan charge. */
+/** Returns the total cost of all rounds of a plan. */
 export function costsOf({ total }: Pick<JobPlan, "total">): Cost[] {
 	return total.map((cost) => ({ ...cost, extraDelta: 0 }));
 }
 
 interface BudgetRefusal {
 	readonly code: string;
-	/** The limit that is in the way and how much of it is left, for whoever may change it. */
+	/** Names the blocking limit and how much of it remains. */
 	readonly reason: string;
 }
 
 /**
- * Why the budget does not allow a job; undefined when it does.
+ * Returns why the budget does not allow a job, or undefined if it does.
  * @throws AlthingError `budget.not_found`, `privacy.unsupported_event`
  */
 export function refusalByBudget(
@@ -75,8 +75,9 @@ interface BudgetOutlook {
 }
 
 /**
- * What the data set's account states before and after a job, by its own way of adding up; undefined without an account
- * or a finite figure. For a planned account it is an upper bound: the tight accountant is not asked here.
+ * Returns the epsilon of the dataset's account before and after a job, under the account's composition rule.
+ * Undefined if there is no account or no finite value. For a planned account this is an upper bound, because
+ * the tight accountant is not used here.
  */
 export function outlookOf(
 	ledger: BudgetLedger,
@@ -95,7 +96,7 @@ export function outlookOf(
 	};
 }
 
-/** The data set's account and those above it. */
+/** Returns the dataset's account and its ancestors. */
 function accountsAbove(ledger: BudgetLedger, dataset: string): readonly Account[] {
 	const path: Account[] = [];
 	for (let at = ledger.account(dataset); at !== undefined; ) {

@@ -15,24 +15,30 @@ import type { Participation } from "../../../src/jobs/participation.ts";
 import { contributorsOf, invitedOf } from "../../../src/techniques/training/selection/cohort.ts";
 
 export interface CohortSecurity {
-	/** Of one sum. */
+	/** The number of participants in one sum. */
 	readonly participants: number;
-	/** Rounds over a tree: sums of so many cohorts, each opened by itself; the numbers are those of the largest. */
+	/**
+	 * In a cohort tree: the number of cohorts, each unmasked separately. The other fields describe the largest
+	 * one.
+	 */
 	readonly cohorts?: number;
 	readonly assumedCorrupt: number;
 	readonly quorum: number;
 	readonly minimumSurvivors: number;
-	/** Whether everybody is masked against everybody, or each against its neighbours on a ring. */
+	/** Whether each participant shares masks with all others, or only with its neighbors on a ring. */
 	readonly graph: "complete" | "ring";
-	/** Members that hold a share of one's secrets, and how many of them reconstruct these. */
+	/**
+	 * The number of members that hold a share of each participant's secrets. `threshold` of them can
+	 * reconstruct these.
+	 */
 	readonly shareHolders: number;
 	readonly threshold: number;
 	readonly maskedNeighbours: number;
-	/** Survivors that any two windows of half the masked neighbours must have; ring only. */
+	/** On a ring: the survivors required in any two windows of half the masked neighbors. */
 	readonly windowSurvivors?: number;
 }
 
-/** Participants that a round's first attempt is open to. */
+/** Returns the number of participants invited to a round's first attempt. */
 function selectedOf(choice: SelectionChoice | undefined, participants: number): number {
 	if (choice === undefined) return participants;
 	if (choice.strategy === "poisson") return contributorsOf(choice, participants);
@@ -40,9 +46,9 @@ function selectedOf(choice: SelectionChoice | undefined, participants: number): 
 }
 
 /**
- * @returns undefined for a job that makes no secure sums of all participants
- * @throws AlthingError `aggregation.no_parameters` when no graph of this cohort is secure at 40 bits,
- *   `decision.electorate`
+ * @returns undefined for a job that does not use secure aggregation
+ * @throws AlthingError `aggregation.no_parameters` if no graph gives this cohort 40 bits of statistical
+ *   security; `decision.electorate`
  */
 export function cohortSecurityOf(
 	spec: ResolvedSpecification,
@@ -56,7 +62,7 @@ export function cohortSecurityOf(
 	const electorate = { members: new Array<string>(participants).fill(""), corruption };
 	const cohort = cohortParameters({
 		members,
-		// Only a uniform selection is a random part of the participants.
+		// Only a uniform selection is a random sample of the participants.
 		corruption:
 			(choice?.strategy ?? "uniform") === "uniform"
 				? corruptionAmong(electorate, members)
@@ -71,7 +77,7 @@ export function cohortSecurityOf(
 	});
 }
 
-/** Of the largest cohort of a tree. */
+/** Returns the parameters of a tree's largest cohort. */
 function securityOfOne(
 	{ participants, corruption, minimumSurvivors }: Participation,
 	cohorts: number,

@@ -13,8 +13,8 @@ import type { Participation } from "../../../src/jobs/participation.ts";
 import { largestCohort } from "../../../src/techniques/training/job/cohortTreeChoice.ts";
 
 /**
- * @returns undefined for a job whose rounds are one sum of all
- * @throws AlthingError `job.cohort_too_small`: too few participants for two cohorts, or too many cohorts
+ * @returns undefined for a job that aggregates all participants in one sum
+ * @throws AlthingError `job.cohort_too_small` if there would be fewer than two cohorts, or too many
  */
 export function cohortTreeOf(
 	spec: ResolvedSpecification,
@@ -34,7 +34,8 @@ export function cohortTreeOf(
 }
 
 /**
- * Each cohort's sum is opened by itself: what holds of the one with the fewest honest survivors holds of all.
+ * Returns the worst case over a tree's cohorts. Each cohort's sum is unmasked separately, so the one with the
+ * fewest honest survivors determines the guarantee.
  * @throws AlthingError `hierarchy.bad_size`, `aggregation.no_parameters`
  */
 export function cohortParticipation(

@@ -16,7 +16,8 @@ export function declaresSize(spec: Specification): boolean {
 }
 
 /**
- * What this organization declares; undefined if the job does not ask, or uses none of its records.
+ * Returns the size that this organization declares. Undefined if the job asks for none, or uses none of its
+ * records.
  * @param dataset with its public sizes, never the exact ones
  */
 export function declaredSize(
@@ -29,7 +30,7 @@ export function declaredSize(
 	return publicSizeOf(dataset);
 }
 
-/** Participants before the start, when only this organization's own size is known. */
+/** Returns the participation to plan for before the start, when only this organization's size is known. */
 export function sizedFor(who: Participation, ownSize: number | undefined): Participation {
 	return ownSize === undefined ? who : { ...who, largestSize: ownSize };
 }
@@ -44,7 +45,7 @@ export function largestDeclared(spec: Specification, start: JobStart): Pick<Part
 	return { largestSize: Math.max(1, ...sizes) };
 }
 
-/** The refusal of a dataset that was replaced by a larger one after its size was declared. */
+/** Returns a refusal if the dataset was replaced by a larger one after its size was declared. */
 export function outgrown(dataset: PublicSizes, who: Participation | undefined): Unfit | undefined {
 	if (who?.largestSize === undefined || publicSizeOf(dataset) <= who.largestSize) return undefined;
 	return {

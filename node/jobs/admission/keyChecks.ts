@@ -12,7 +12,7 @@ import type { Datasets } from "../../data/datasets.ts";
 export class KeyChecks {
 	readonly #datasets: Datasets;
 	readonly #self: PeerId;
-	/** By registration of a dataset: jobs that were held since a person last decided on one. */
+	/** The number of jobs held since the last manual decision, by dataset registration. */
 	readonly #holds = new Map<string, number>();
 
 	constructor(datasets: Datasets, self: PeerId) {

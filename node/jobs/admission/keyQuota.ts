@@ -21,7 +21,7 @@ const jobKeysSchema = z.strictObject({
 	keys: count,
 	/** The job may reach this many keys whatever the quota, because a person approved them. */
 	approvedKeys: count,
-	/** Value of `keys` in the job's last audit entry. */
+	/** The value of `keys` in the job's last audit entry. */
 	loggedKeys: count,
 	/** The list counted last: an exchange that resumes after a crash is not counted twice. */
 	last: z.strictObject({ list: z.string(), keys: count }).optional(),
@@ -42,7 +42,10 @@ interface KeyPolicy {
 /** With the default of 100 exact results, one list of a job's default size fits, padding included. */
 const DEFAULT_KEYS_PER_RESULT = 20_000;
 
-/** The policy's quota of keys. Where it states none, a policy that allows few exact results also allows few keys. */
+/**
+ * Returns the policy's yearly key quota. By default it is proportional to the allowed number of exact
+ * results.
+ */
 export function keysPerYearOf({ keysQueriedPerYear, exactResultsPerYear }: KeyPolicy): number {
 	return keysQueriedPerYear ?? DEFAULT_KEYS_PER_RESULT * exactResultsPerYear;
 }
@@ -54,14 +57,19 @@ interface CountedJob {
 
 /** What is known so far of another organization's list of keys. */
 export interface QueriedList {
-	/** Names one answer to the list. Every new answer is counted, because the list may hold other keys. */
+	/**
+	 * Identifies one answer to the list. Every new answer is counted, because the list may hold different keys.
+	 */
 	readonly id: string;
 	readonly keys: number;
 	/** Upper bound on its final length. */
 	readonly maximumKeys: number;
 }
 
-/** A list's id, from a secret that this node drew for one answer. Another party could repeat an id that it chose. */
+/**
+ * Derives a list's id from a secret that this node drew for one answer. Another party could reuse an id of
+ * its own choice.
+ */
 export function listIdOf(secret: Uint8Array): string {
 	return toHex(hashFields("althing/queried-list/1", secret));
 }
@@ -90,8 +98,8 @@ export class KeyQuota {
 	}
 
 	/**
-	 * The counter for one run of a job.
-	 * @param onHalted is told why the job waits for a person
+	 * Returns the key counter for one run of a job.
+	 * @param onHalted receives the reason why the job needs approval
 	 */
 	async meter(job: CountedJob, onHalted: (reason: string) => void | Promise<void>): Promise<KeyMeter> {
 		await this.#load();
@@ -147,7 +155,7 @@ export class KeyQuota {
 
 interface MeterParts {
 	read(): JobKeys;
-	/** Takes effect at once, and is durable when it resolves. */
+	/** Takes effect immediately, and is durable when it resolves. */
 	update(changes: Partial<JobKeys>): Promise<void>;
 	keysThisYear(): number;
 	readonly keysPerYear: number;
@@ -195,7 +203,10 @@ export class KeyMeter {
 		return counted;
 	}
 
-	/** A person lets the job answer the list that halted it. @returns false if it is not halted */
+	/**
+	 * Lets the job answer the list that halted it.
+	 * @returns false if the job is not halted
+	 */
 	agree(): boolean {
 		const resume = this.#resume;
 		this.#resume = undefined;
@@ -203,7 +214,9 @@ export class KeyMeter {
 		return resume !== undefined;
 	}
 
-	/** Refuses what still waits, and enters the job's count in the audit log if it has grown since the last entry. */
+	/**
+	 * Rejects pending counts, and writes the job's total to the audit log if it has grown since the last entry.
+	 */
 	stop(): Promise<void> {
 		this.#isStopped = true;
 		this.agree();
@@ -237,7 +250,7 @@ export class KeyMeter {
 		const agreed = new Promise<void>((resolve) => {
 			this.#resume = resolve;
 		});
-		// Not awaited first: stopping a run can be part of what the report of the halt waits for.
+		// Do not await the report first: it may itself be waiting for the run to stop.
 		await Promise.race([agreed, Promise.resolve(this.#parts.onHalted(reason)).then(() => agreed)]);
 	}
 

@@ -7,18 +7,21 @@
 /** A job that has not started, as far as this node knows. */
 export interface UnstartedJob {
 	readonly jobId: string;
-	/** When it was refused, rejected or aborted; before this process where undefined. Absent while it is undecided. */
+	/**
+	 * When the job was refused or aborted; `atMs` is undefined if that was before this process started. Absent
+	 * while the job is undecided.
+	 */
 	readonly ended?: { readonly atMs: number | undefined };
 }
 
-/** Of one member: those that are undecided, and those that ended within {@link WINDOW_MS}. */
+/** The maximum per member of jobs that are undecided or ended within {@link WINDOW_MS}. */
 const MAX_AT_ONCE = 32;
 const WINDOW_MS = 3_600_000;
-/** Of one member: ended jobs that are kept, the newest. */
+/** The number of ended jobs that are kept per member. */
 const MAX_ENDED = 32;
 
 /**
- * Whether there is room for another proposal of a member. One that finds none is repeated, and taken later.
+ * Whether a member may propose another job. A dropped proposal is resent by its submitter.
  * @param unstarted the member's jobs
  */
 export function hasRoom(unstarted: readonly UnstartedJob[], nowMs: number): boolean {
@@ -28,7 +31,10 @@ export function hasRoom(unstarted: readonly UnstartedJob[], nowMs: number): bool
 	return counted.length < MAX_AT_ONCE;
 }
 
-/** @param unstarted the member's jobs, from the oldest to the newest; @returns ids of those that are not kept */
+/**
+ * Returns the ids of the ended jobs to forget.
+ * @param unstarted the member's jobs, oldest first
+ */
 export function outdated(unstarted: readonly UnstartedJob[]): readonly string[] {
 	const ended = unstarted.filter((job) => job.ended !== undefined);
 	return ended.slice(0, Math.max(0, ended.length - MAX_ENDED)).map(({ jobId }) => jobId);

@@ -30,7 +30,7 @@ import {
 } from "../../../src/techniques/training/selection/cohort.ts";
 import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
 
-/** Of what this organization declares, what the job's selection goes by: nobody is told more. */
+/** Returns only the declared characteristic that the job's selection uses, so that no other is revealed. */
 export function declaredFor(
 	choice: SelectionChoice | undefined,
 	characteristics: Characteristics,
@@ -40,7 +40,7 @@ export function declaredFor(
 	return name === undefined || value === undefined ? undefined : { [name]: value };
 }
 
-/** Fewest survivors that the charter allows a job's sums to be opened for: a fraction of those a round is for. */
+/** Returns the charter's minimum number of survivors: a fraction of a round's intended contributors. */
 export function charterMinimumOf(
 	spec: ResolvedSpecification,
 	charter: Charter,
@@ -49,14 +49,14 @@ export function charterMinimumOf(
 	return minimumSurvivorsOf(charter, traitsOf(spec).contributors(participants));
 }
 
-/** Fewest that a job starts with: what the charter says, and what its sums take. */
+/** Returns the minimum number of participants that the charter and the job's aggregation require. */
 export function leastParticipants(spec: ResolvedSpecification, charter: Charter): number {
 	return Math.max(charter.rules.minimumCohort, traitsOf(spec).sums === "none" ? 0 : MIN_ADDING);
 }
 
 /**
- * Refuses a new job whose file asks for fewer contributions than a safe sum has. One that began when fewer were
- * enough goes on with as many as it takes ({@link participationOf}).
+ * Refuses a new job that asks for too few contributors for a safe sum. A job that started under a lower
+ * minimum continues with the current one ({@link participationOf}).
  * @throws AlthingError `job.cohort_too_small`, `job.too_few_parties`
  */
 export function requireSafeChoice(spec: ResolvedSpecification, charter: Charter): void {
@@ -71,7 +71,7 @@ export function requireSafeChoice(spec: ResolvedSpecification, charter: Charter)
 	const corruption = corruptionOf(charter);
 	const asked = contributors(charter.members.length);
 	requireSafeCohort({
-		// Of a Poisson sample, whose size nobody chose, at least as many are asked as have to survive.
+		// A Poisson sample has no fixed size, and always invites at least the minimum number of survivors.
 		contributors: selection?.strategy === "poisson" ? Math.max(asked, leastSurvivors(corruption)) : asked,
 		corruption,
 		minimumSurvivors: charterMinimumOf(spec, charter, charter.members.length),
@@ -79,10 +79,9 @@ export function requireSafeChoice(spec: ResolvedSpecification, charter: Charter)
 }
 
 /**
- * How large the sums of a job are, and how many participants may be corrupt. A start may leave out honest
- * members that accepted (a quorum is enough) and no corrupt one: all of the charter's f may take part, however
- * few others do.
- * @param participants of the job; all of them may come to be asked when attempts fail
+ * Returns the size of a job's sums and the number of participants that may be corrupt. A start needs only a
+ * quorum, so it may omit honest members while including all f corrupt ones.
+ * @param participants the job's total; any of them may be invited after failed attempts
  * @throws AlthingError `job.cohort_too_small`, `job.cohort_too_large`, `aggregation.no_parameters`,
  *   `hierarchy.bad_size`
  */
@@ -97,8 +96,8 @@ export function participationOf(
 	const corruption = Math.min(corruptionOf(charter), participants);
 	const least = leastSurvivors(corruption);
 	const asked = spec.aggregation.minimumSurvivors ?? charterMinimumOf(spec, charter, participants);
-	// A job that began when fewer were enough goes on with as many as it takes; a new one that says fewer is
-	// refused before ({@link requireSafeChoice}).
+	// A job that started under a lower minimum continues with the current one. {@link requireSafeChoice}
+	// refuses new jobs that ask for less.
 	const minimumSurvivors = Math.max(least, asked);
 	const traits = traitsOf(spec);
 	const { selection: choice, sums } = traits;
@@ -122,7 +121,10 @@ export function participationOf(
 	return { participants, corruption, minimumSurvivors };
 }
 
-/** The rules by which a round's contributors are found alike by all; nothing where everybody takes part in every round. */
+/**
+ * Returns the rules by which all nodes select the same contributors. Empty if every participant contributes
+ * to every round.
+ */
 export function selectionFor(
 	spec: ResolvedSpecification,
 	start: JobStart,
@@ -139,7 +141,7 @@ export function selectionFor(
 	return {
 		selection: { choice, characteristics, minimumSurvivors },
 		...(reportsLosses(choice) ? { publicBytes: REPORT_BYTES } : {}),
-		// A Poisson sample has no size to be reached.
+		// A Poisson sample has no target size.
 		...(choice.strategy === "poisson"
 			? {}
 			: { enoughInputs: Math.max(minimumSurvivors, contributorsOf(choice, participants)) }),
@@ -147,23 +149,26 @@ export function selectionFor(
 }
 
 /**
- * The roster of a buffered round, and a Poisson sample, may be much smaller than the set it is taken from;
- * and losses that everybody sees are for complete graphs.
+ * Whether a job needs a complete masking graph. A buffered roster or a Poisson sample can be much smaller
+ * than the set it comes from, and public losses are supported only on complete graphs.
  */
 function needsCompleteGraph({ sums, selection }: JobTraits): boolean {
 	return sums === "buffered" || selection?.strategy === "poisson" || reportsLosses(selection);
 }
 
 /**
- * Phases that one slow member can stretch to their time limits before a voter outside the roster sees any progress: keys,
- * sharings, acknowledgements, complaints and inputs; sketches, confirmations, statements, disputes and repeated inputs
- * where inputs are screened; the proposal and its comparison.
+ * The number of phases that one slow member can stretch to their timeouts before a voter outside the roster
+ * sees progress. They are keys, sharings, acknowledgements, complaints and inputs; five phases of input
+ * validation; and the proposal and its comparison.
  */
 const PHASES_BETWEEN_STEPS = 12;
-/** A buffer fills when sites are ready: its coordinator is given more time before it counts as stalling. */
+/**
+ * A buffer fills at the participants' pace, so its coordinator gets this much longer before it counts as
+ * stalled.
+ */
 const BUFFER_PATIENCE = 10;
 
-/** A coordinator does not stall as long as it only waits for the job's phases to end. */
+/** Extends the stall timeout, so that a coordinator that only waits for phases to end is not replaced. */
 export function patientTiming(spec: ResolvedSpecification, timing: LeaderTiming): LeaderTiming {
 	const { aggregation } = spec;
 	const phases = (PHASES_BETWEEN_STEPS - 1) * aggregation.phaseTimeoutMs + contributionMsOf(aggregation);

@@ -16,7 +16,7 @@ import type { Network, Packet } from "../../network/port.ts";
 
 const METHOD = "starting-model";
 const questionSchema = z.strictObject({ jobId: z.string().max(64) });
-/** A payload has seconds for each MiB (node/network); what is asked is one of up to 64 MiB. */
+/** Allows for up to 64 MiB at the network's timeout per MiB (node/network). */
 const ANSWER_MS = 5 * 60_000;
 
 interface StartedFrom {
@@ -29,7 +29,7 @@ export class StartingParameters {
 	readonly #network: Network;
 	readonly #models: StartingModels;
 	readonly #log: Logger;
-	/** By hash: on their way to members, most of which ask at the same time. */
+	/** The models being sent, by hash. Most members request one at the same time. */
 	readonly #given = new Map<string, Promise<WeakRef<Uint8Array> | undefined>>();
 
 	constructor({ network, models, log }: { network: Network; models: StartingModels; log: Logger }) {
@@ -38,7 +38,10 @@ export class StartingParameters {
 		this.#log = log;
 	}
 
-	/** Answers other members about jobs that are known here. @returns ends it */
+	/**
+	 * Serves the starting models of known jobs.
+	 * @returns a function that stops serving
+	 */
 	serve(jobOf: (jobId: string) => StartedFrom | undefined): () => void {
 		return this.#network.onRequest(METHOD, async (_, { body }): Promise<Packet> => {
 			const { jobId } = questionSchema.parse(decodeCanonical(body, 1024));
@@ -50,7 +53,7 @@ export class StartingParameters {
 		});
 	}
 
-	/** Read once as long as they are in memory. */
+	/** Returns a model's bytes, reusing a copy that is still in memory. */
 	async #bytesOf(start: StartingModel): Promise<Uint8Array | undefined> {
 		const given = (await this.#given.get(start.hash))?.deref();
 		if (given !== undefined) return given;
@@ -66,8 +69,9 @@ export class StartingParameters {
 	}
 
 	/**
-	 * @returns undefined for a job that starts from random parameters
-	 * @throws AlthingError `job.no_starting_model` when no member in reach has them
+	 * Returns a job's starting parameters, fetching them if needed. Undefined for a job that starts from random
+	 * parameters.
+	 * @throws AlthingError `job.no_starting_model` if no reachable member has them
 	 */
 	async of(job: StartedFrom): Promise<Float32Array | undefined> {
 		const { start } = traitsOf(job.spec);

@@ -13,17 +13,20 @@ import {
 	type StartedJob,
 } from "./run.ts";
 
-/** What their machines say alike. */
+/** The outputs that these protocols have in common. */
 type ComputationOutput =
-	/** A party began again, so all do. */
+	/** A party restarted, so all parties do. */
 	| { readonly kind: "again" }
-	/** Nothing comes from these parties for longer than that should take. */
+	/** These parties have been silent for longer than expected. */
 	| { readonly kind: "waits"; readonly missing: readonly PeerId[] }
 	| { readonly kind: "continues" }
-	/** @property by whoever ended it; its reason is its own word */
+	/** @property by the party that ended the computation; its reason is unverified */
 	| { readonly kind: "ended"; readonly by: PeerId; readonly code: string; readonly reason: string };
 
-/** @param what is carried out, in a word */
+/**
+ * Reports a computation's output as a run event.
+ * @param what the computation's name in messages
+ */
 export async function tellOf(
 	output: ComputationOutput,
 	{ onEvent, onFailed, self }: Pick<RunSurroundings, "onEvent" | "onFailed" | "self">,
@@ -55,7 +58,10 @@ type ReleasedRound = Pick<
 > &
 	Partial<Pick<FinishedRound, "attempt" | "excluded" | "metrics" | "commonMetrics">>;
 
-/** A round is over that all who were asked took part in. @param charges that became final with it */
+/**
+ * Returns the event for a round to which all invited participants contributed.
+ * @param charges the charges that it made final
+ */
 export function released(plan: JobPlan, charges: readonly ChargeView[], round: ReleasedRound): RunEvent {
 	const finished: FinishedRound = {
 		attempt: 0,
@@ -69,7 +75,7 @@ export function released(plan: JobPlan, charges: readonly ChargeView[], round: R
 	return { kind: "round", finished };
 }
 
-/** What everybody may know of a comparison of keys: that it took place. */
+/** Returns the public event for a completed PSI, which reveals only that it took place. */
 export function comparedBy(
 	{ jobId, plan }: StartedJob,
 	parties: readonly PeerId[],

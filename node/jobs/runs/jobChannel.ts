@@ -12,7 +12,7 @@ import type { Packet } from "../../network/port.ts";
 import { RoundMeter, type RoundUsage } from "./roundMeter.ts";
 import type { RunSurroundings } from "./run.ts";
 
-/** A machine that is told who is connected. Its promises are journal records, some with the bytes that they name. */
+/** A state machine that tracks connectivity. Its write-ahead records may refer to blobs. */
 interface JobMachine<Message, Task, Result, Output, Step extends Uint8Array | PersistedStep<ByteParts>>
 	extends Machine<Message, Task, Result, Output, Step> {
 	connectivity(peer: PeerId, connected: boolean, nowMs: number): Effects<Message, Task, Output, Step>;
@@ -20,15 +20,15 @@ interface JobMachine<Message, Task, Result, Output, Step extends Uint8Array | Pe
 
 interface JobChannelOptions<Message, Task, Result, Output>
 	extends Pick<DriverOptions<Message, Task, Result, Output, never>, "execute" | "onOutput"> {
-	/** Of the network, and kind of the journal's records: see `channelOf`. */
+	/** The network channel, and the kind of the journal records: see `channelOf`. */
 	readonly name: string;
 	readonly encode: (message: Message) => Uint8Array;
-	/** @throws AlthingError for bytes that are no message of the protocol */
+	/** @throws AlthingError if the bytes are not a message of this protocol */
 	readonly decode: (body: Uint8Array) => Message;
-	/** In place of the node's own. */
+	/** Overrides the node's handler. */
 	readonly onFault?: RunSurroundings["onFault"];
 	readonly onFatal?: RunSurroundings["onFatal"];
-	/** Messages need not wait for payloads that were sent before them: the protocol takes them in any order. */
+	/** Whether messages may overtake earlier payloads. The protocol must accept them in any order. */
 	readonly anyOrder?: boolean;
 }
 
@@ -37,9 +37,9 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 	readonly #decode: (body: Uint8Array) => Message;
 	readonly #driver: MachineDriver<Message, Task, Result, Output, Step>;
 	readonly #meter: RoundMeter;
-	/** Payloads that are on their way, by whom they are for, with the messages that bring them. */
+	/** The payloads in transit, by recipient, each with its message. */
 	readonly #sending = new Map<PeerId, Map<Uint8Array, Uint8Array>>();
-	/** Says something that is no effect of a step. */
+	/** Sends a message outside of a state machine step. */
 	readonly send: (to: PeerId, message: Message, blob?: Uint8Array) => Promise<void>;
 
 	constructor(
@@ -72,7 +72,8 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 			persist: async (step) => {
 				const { record, blob, isBlobSpent }: PersistedStep<ByteParts> =
 					step instanceof Uint8Array ? { record: step } : step;
-				// A step's records are written at once. One without bytes must not overtake one that waits for its own.
+				// A step's records are written concurrently. One without a blob must not overtake one that is waiting
+				// for its blob.
 				blobsWritten = Promise.all([blobsWritten, blob && blobs.put(blob)]).then(() => {});
 				await blobsWritten;
 				if (blob !== undefined && isBlobSpent === true) partsOf(blob).forEach(releaseMemory);
@@ -88,7 +89,10 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 		});
 	}
 
-	/** Whoever asks again for what takes long to come would otherwise get it several times, and each later. */
+	/**
+	 * Skips a payload that is already in transit. Otherwise repeated requests for a slow transfer would slow it
+	 * further.
+	 */
 	async #sendOnce(
 		to: PeerId,
 		packet: Packet & { readonly blob: Uint8Array },
@@ -112,8 +116,8 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 	}
 
 	/**
-	 * @returns false when the job has no room for it now
-	 * @throws AlthingError when it cannot be read
+	 * @returns false if the job's inbox is full
+	 * @throws AlthingError if the message cannot be decoded
 	 */
 	receive(from: PeerId, packet: Packet): boolean {
 		this.#meter.received(packet);
@@ -127,17 +131,17 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 		this.step((nowMs) => this.#machine.connectivity(peer, connected, nowMs));
 	}
 
-	/** Steps the machine by something else. */
+	/** Steps the machine with any other input. */
 	step(input: (nowMs: number) => Effects<Message, Task, Output, Step>): void {
 		this.#driver.step(input);
 	}
 
-	/** Since it was last asked for. */
+	/** Returns the usage since the last call. */
 	usage(): RoundUsage {
 		return this.#meter.take();
 	}
 
-	/** Resolves when all that the machine promised is written. */
+	/** Resolves when all write-ahead records are durable. */
 	stop(): Promise<void> {
 		return this.#driver.stop();
 	}

@@ -9,7 +9,7 @@ export interface JobEventData {
 	readonly data: JsonObject;
 }
 
-/** The organization's name under a charter, for people; the peer id where it is no member. */
+/** Returns a peer's organization name under a charter, or the peer id if it is not a member. */
 export function organizationOf(charter: Charter, peer: PeerId): string {
 	return memberOf(charter, peer)?.organization ?? peer;
 }
@@ -24,7 +24,7 @@ export function restartEvent(
 	return { type: "job.retry", data: { message, round, reason, peer } };
 }
 
-/** What the agreement on a job says; undefined where a change of the job's state says it already. */
+/** Returns the event for an agreement output. Undefined if a state change already reports it. */
 export function agreementEvent(
 	charter: Charter,
 	name: string,

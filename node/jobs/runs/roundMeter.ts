@@ -2,13 +2,13 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Packet } from "../../network/port.ts";
 
-/** What a round took at this node. */
+/** The resources that a round used at this node. */
 export interface RoundUsage {
 	readonly bytesSent: number;
 	readonly bytesReceived: number;
 	readonly seconds: number;
 	readonly cpuSeconds: number;
-	/** None in a job without one. */
+	/** Absent in jobs without a coordinator. */
 	readonly coordinator?: PeerId;
 	readonly term?: number;
 }

@@ -23,60 +23,69 @@ import type { JobEventData } from "./jobEvents.ts";
 import type { RoundUsage } from "./roundMeter.ts";
 
 /**
- * Runs over one protocol. One for the whole node, since what it keeps of a job in memory outlives the job's runs;
- * listed in runs.ts.
+ * Opens the runs of one protocol. There is one instance per node, because its in-memory job state outlives
+ * individual runs. All kinds are listed in runs.ts.
  */
 export interface RunKind {
-	/** As the traits of jobs have it; before a job's id it names the job's channel and its journal records. */
+	/** The name used in job traits. It also prefixes the job's channel and journal records. */
 	readonly name: string;
-	/** @throws AlthingError when the journal's records do not go together */
+	/** @throws AlthingError if the journal's records are inconsistent */
 	open(job: StartedJob, node: RunSurroundings): Promise<Run>;
 	/**
-	 * At the node's start, before any run: brings the ledger in line with what the job's journal records prove.
+	 * Reconciles the ledger with the job's journal records at startup, before any run opens.
 	 * @param hasCohorts whether the job has `aggregation.cohortSize`
 	 */
 	recover(jobId: string, records: readonly Uint8Array[], hasCohorts: boolean): Promise<Recovered>;
-	/** The job has ended here: gives back what is kept of it in memory. */
+	/** Releases the memory of an ended job. */
 	forget(jobId: string): void;
 }
 
 export interface Run {
-	/** That it is in; so many are over. */
+	/** The current round, which is also the number of completed rounds. */
 	readonly round: number;
-	/** That it works on, where this is ahead of `round`: a round is over only once the next one certifies it. */
+	/**
+	 * The round being computed, if it is ahead of `round`. A round completes only when the next one certifies
+	 * it.
+	 */
 	readonly roundInFlight?: number;
-	/** Whose participants the present round is for; the first where nobody joins later. */
+	/** The generation of participants that runs the current round; 0 if no member joins later. */
 	readonly generation?: number;
 	/** Called once. */
 	start(): void | Promise<void>;
-	/** Members have joined the job: they take part from one of the next rounds on. */
+	/** Adds members that joined the job. They contribute from a later round. */
 	admit?(generation: Generation): void;
 	/**
-	 * @param channel that it came on: see {@link channelOf}
-	 * @returns false when the job has no room for the message now
-	 * @throws AlthingError for a message that cannot be read: its sender's fault
+	 * @param channel the channel that the message arrived on: see {@link channelOf}
+	 * @returns false if the job's inbox is full
+	 * @throws AlthingError if the message cannot be decoded, which is the sender's fault
 	 */
 	receive(from: PeerId, packet: Packet, channel: string): boolean;
 	connectivity(peer: PeerId, connected: boolean): void;
 	/** Whether the sum of a round is decided, as far as this node knows. */
 	isDecided?(round: number): boolean;
-	/** Somebody says that this round is over for all: who is behind asks for it. */
+	/** A peer announced that this round is certified. A lagging run requests the result. */
 	heardOfRound?(from: PeerId, round: number): void;
-	/** What its protocol waits for at this moment. */
+	/** Returns the step and the peers that the protocol is waiting for. */
 	wait?(): Wait | undefined;
-	/** Why it cannot go on at present, as far as this node's links tell. */
+	/** Returns why the run cannot continue with the current connections, if it cannot. */
 	outOfReach?(): string | undefined;
-	/** Whether it stands still until {@link agree} is called. */
+	/** Whether the run is halted until {@link agree} is called. */
 	readonly awaitsAgreement?: boolean;
-	/** People of this organization agree that the job goes on. @returns false when it does not wait for that */
+	/**
+	 * Records this organization's consent to continue.
+	 * @returns false if the run was not waiting for it
+	 */
 	agree?(): boolean;
-	/** When all rounds are over: what is left to be done for this organization alone. @returns whether anything was */
+	/**
+	 * Does the local work that follows the last round, such as personalization.
+	 * @returns whether there was any
+	 */
 	finish?(): Promise<boolean>;
-	/** What it came to in its last round, if the hash (hex) is of that: the disk may have lost it. */
+	/** Returns the last round's state from memory if it has this hash (hex). It may be missing on disk. */
 	held?(hash: string): Uint8Array | undefined;
-	/** What `job show` tells of it beside its rounds. */
+	/** Returns the run's additions to `job show`. */
 	view(): RunView;
-	/** Resolves when all that it promised is written. */
+	/** Resolves when all write-ahead records are durable. */
 	stop(): Promise<void>;
 }
 
@@ -85,11 +94,11 @@ export type RunView = Pick<
 	"term" | "coordinator" | "neighbours" | "spectralGap" | "answer" | "keysQueried"
 >;
 
-/** What a run tells the node, in order, each taken up before the next. */
+/** The events that a run reports. The node handles them in order, one at a time. */
 export type RunEvent =
-	/** For whoever follows the job: what neither a round nor a change of the job's state says. */
+	/** An event for subscribers that is neither a round nor a state change. */
 	| { readonly kind: "told"; readonly event: JobEventData }
-	/** What was tried came to nothing and is tried again; with a reason to look at, when it is not the first time. */
+	/** An attempt failed and is retried. `reason` is set after repeated failures. */
 	| { readonly kind: "retry"; readonly reason?: string }
 	/** A participant restarted, so an attempt at a computation was given up. */
 	| {
@@ -98,22 +107,22 @@ export type RunEvent =
 			readonly round: number;
 			readonly isAfterInputs: boolean;
 	  }
-	/** The job stands still, until the run says that it goes on. */
+	/** The job is stalled until the run reports `continues`. */
 	| { readonly kind: "waits"; readonly reason: string }
 	| { readonly kind: "continues" }
-	/** This site contributes nothing to the round. */
+	/** This node does not contribute to the round. */
 	| { readonly kind: "withdrawn"; readonly code: string; readonly reason: string }
-	/** Something left this site for good outside of a sum. */
+	/** This node irrevocably released something outside of a sum. */
 	| { readonly kind: "paid"; readonly payment: Payment }
 	| { readonly kind: "round"; readonly finished: FinishedRound }
-	/** Taken up again after this round, whose consequences may not all have been recorded. */
+	/** The run resumed after this round, whose effects may not all be recorded yet. */
 	| { readonly kind: "restored"; readonly model: RoundModel }
 	| { readonly kind: "done" };
 
-/** What a round left behind. */
+/** The model after a round. */
 export interface RoundModel {
 	readonly round: number;
-	/** That all participants know: for the card of a model. */
+	/** The metrics that all participants know, for the model card. */
 	readonly commonMetrics: Readonly<Record<string, number>>;
 	readonly stateHash: Uint8Array;
 	readonly resultHash: Uint8Array;
@@ -122,59 +131,59 @@ export interface RoundModel {
 export interface FinishedRound extends RoundModel {
 	readonly attempt: number;
 	readonly outcome: "released" | "void";
-	/** Who was asked to contribute. */
+	/** The participants that were asked to contribute. */
 	readonly invited: readonly PeerId[];
-	/** Whose contributions are in the outcome. */
+	/** The participants whose contributions are in the outcome. */
 	readonly survivors: readonly PeerId[];
 	readonly excluded?: readonly PeerId[] | undefined;
 	readonly leftOut?: readonly PeerId[] | undefined;
-	/** For this organization's own eyes. */
+	/** The metrics visible to this organization, which may be local. */
 	readonly metrics: Readonly<Record<string, number>>;
-	/** What it took at this node. */
+	/** The resources used at this node. */
 	readonly usage: RoundUsage;
 	readonly payment: Payment;
-	/** Of the computation among all participants, for auditors; absent where there was none. */
+	/** Describes the joint computation for auditors; absent if there was none. */
 	readonly session?: { readonly type: string; readonly parameters: object };
 }
 
-/** What this site's part cost its records. */
+/** The privacy cost of this node's contribution. */
 export interface Payment {
-	/** That became final with it. */
+	/** The charges that became final. */
 	readonly charges: readonly ChargeView[];
 	/** Parameters of the mechanism that ran, for auditors. */
 	readonly mechanism: object;
 }
 
-/** What a journal proves of a round. */
+/** A round as the journal proves it. */
 export type ProvenRound = Pick<
 	FinishedRound,
 	"round" | "attempt" | "survivors" | "excluded" | "leftOut" | "metrics"
 > & { readonly coordinator?: PeerId | undefined; readonly outcome?: FinishedRound["outcome"] };
 
-/** Of a job, from its journal. */
+/** The facts recovered from a job's journal. */
 export interface Recovered {
-	/** That paid for what left this site, as far as their records may be missing. */
+	/** The charges for this node's releases whose audit records may be missing. */
 	readonly charges: readonly ChargeView[];
-	/** That are proven to be over, in order, each with the attempt that had this site's part. */
+	/** The completed rounds in order, each with the attempt that included this node's input. */
 	readonly rounds: readonly ProvenRound[];
 }
 
-/** What every run needs of the node around it. */
+/** The node's services that every run uses. */
 export interface RunSurroundings {
 	readonly self: SigningKey;
 	readonly network: Network;
 	readonly log: Logger;
 	readonly nowMs: () => number;
-	/** The protocols' clock: without the time in which this node attended to nothing. */
+	/** The protocol clock, which excludes time during which this node was unresponsive. */
 	readonly attendedMs: () => number;
 	/** The charter version that the job names. */
 	readonly charter: Charter;
 	readonly timing: LeaderTiming;
-	/** From the federation's key, where there is a federation. */
+	/** Beacons from the federation's key, if there is a federation. */
 	readonly beacons?: JobBeacons | undefined;
-	/** Durable writes: the journal under a kind, and states by hash. */
+	/** Durable storage: journal records by kind here, and states by hash in `blobs`. */
 	readonly journal: { append(kind: string, body: Uint8Array): Promise<unknown> };
-	/** What the journal holds under a kind by now, in order. */
+	/** Reads the journal's current records of one kind, in order. */
 	readonly recordsOf: (kind: string) => Promise<readonly Uint8Array[]>;
 	readonly blobs: {
 		put(bytes: ByteParts): Promise<string>;
@@ -182,24 +191,24 @@ export interface RunSurroundings {
 		delete(hash: string): Promise<void>;
 		hold(holder: string, hashes: readonly string[]): Promise<void>;
 	};
-	/** Of files with what this organization alone has learned. */
+	/** The directory for results that only this organization learns. */
 	readonly resultsDirectory: string;
-	/** Whether a member that takes no part, as far as is known here, has accepted the job. */
+	/** Whether a member that is not known as a participant has accepted the job. */
 	readonly mayHaveJoined: (peer: PeerId) => boolean;
-	/** The others speak of participants that are not known here: this one is asked who they are. */
+	/** Asks a peer for the participants that it mentioned and this node does not know. */
 	readonly askWhoJoined: (holder: PeerId) => void;
 	readonly onEvent: (event: RunEvent) => void | Promise<void>;
 	readonly onFault: (fault: Fault) => void;
-	/** The job cannot go on here, whatever the others do; nothing else is the matter. */
+	/** The job cannot continue on this node. Other jobs are unaffected. */
 	readonly onFailed: (error: AlthingError) => void;
-	/** A promise cannot be kept: the node stops before it says anything more. */
+	/** A write-ahead guarantee cannot be met, so the node must stop before it sends anything else. */
 	readonly onFatal: (error: unknown) => void;
 }
 
 /** The participants of one generation of a job's start, and the plan for them. */
 export interface Generation<Plan extends JobPlan = JobPlan> {
 	readonly start: JobStart;
-	/** In the order of the start. */
+	/** In the order that the start lists them. */
 	readonly participants: readonly PeerId[];
 	readonly participation: Participation;
 	readonly plan: Plan;
@@ -211,26 +220,29 @@ export interface StartedJob<Plan extends JobPlan = JobPlan> extends Generation<P
 	readonly federationId: string;
 	readonly spec: ResolvedSpecification;
 	readonly submitter: PeerId;
-	/** It started under release 0.1. */
+	/** Whether the job started under release 0.1. */
 	readonly isOfOldRelease: boolean;
-	/** Those that members have joined since. */
+	/** The later generations, created as members joined. */
 	readonly later: readonly Generation<Plan>[];
-	/** Beacon of the start. */
+	/** The beacon of the job's start. */
 	readonly seed: Uint8Array;
-	/** The federation's key that gave that beacon; absent where the job began without one. */
+	/** The federation key that produced the beacon; absent if the job started without one. */
 	readonly beaconKey?: Uint8Array | undefined;
-	/** Of the model that the job goes on from, where it names one. */
+	/** The parameters of the starting model, if the job names one. */
 	readonly startingParameters: Float32Array | undefined;
-	/** What earlier runs of the job promised here, in order. */
+	/** The write-ahead records of the job's earlier runs, in order. */
 	readonly records: readonly Uint8Array[];
 }
 
-/** @param charges of the round that became final */
+/** @param charges the round's charges that became final */
 export function paymentOf(plan: JobPlan, round: number, charges: readonly ChargeView[]): Payment {
 	return { charges, mechanism: charges.length === 0 ? {} : plan.mechanism(round, charges) };
 }
 
-/** What its machine needs of earlier runs beside the journal's records, as far as the disk has it. @param hashes hex */
+/**
+ * Loads the blobs that a restored machine needs, skipping any that are missing.
+ * @param hashes hex
+ */
 export async function storedFor(
 	hashes: Iterable<string>,
 	{ blobs }: Pick<RunSurroundings, "blobs">,
@@ -243,7 +255,7 @@ export async function storedFor(
 	return stored;
 }
 
-/** Of these participants, this organization included. */
+/** Counts the connected participants, including this node. */
 export function connectedAmong(
 	participants: readonly PeerId[],
 	{ network, self }: Pick<RunSurroundings, "network" | "self">,
@@ -252,7 +264,7 @@ export function connectedAmong(
 	return participants.filter((peer) => peer === self.peer || linked.has(peer)).length;
 }
 
-/** Channel and journal kind of a started job. */
+/** Returns the network channel and journal record kind of a started job. */
 export function channelOf({ name }: Pick<RunKind, "name">, jobId: string): string {
 	return `${name}/${jobId}`;
 }

@@ -14,7 +14,7 @@ import { gossipRuns } from "./training/gossipRun.ts";
 import { sharedTrainingRuns } from "./training/sharedTrainingRun.ts";
 import { trainingRuns } from "./training/trainingRun.ts";
 
-/** By who takes part: the members of a federation, or this organization alone. */
+/** The run kinds for federation jobs and for single-organization jobs. */
 const KINDS: Readonly<Record<JobsOf, readonly ((site: LocalWork) => RunKind)[]>> = {
 	federation: [
 		(site) => aligned(trainingRuns(site), site),
@@ -29,7 +29,7 @@ const KINDS: Readonly<Record<JobsOf, readonly ((site: LocalWork) => RunKind)[]>>
 };
 export type JobsOf = "federation" | "organization";
 
-/** Those of one node. */
+/** The run kinds of one node. */
 export class Runs {
 	readonly #kinds: readonly RunKind[];
 
@@ -37,12 +37,12 @@ export class Runs {
 		this.#kinds = KINDS[of].map((kind) => kind(site));
 	}
 
-	/** Each followed by a job's id: of journal records. */
+	/** The prefixes of journal record kinds. A job id follows each. */
 	get prefixes(): readonly string[] {
 		return this.#kinds.map(({ name }) => `${name}/`);
 	}
 
-	/** Each followed by a job's id. */
+	/** The prefixes of network channels. A job id follows each. */
 	get channels(): readonly string[] {
 		return [...this.prefixes, `${ALIGNMENT.name}/`];
 	}
@@ -57,14 +57,14 @@ export class Runs {
 		);
 	}
 
-	/** The kind of run that writes such journal records, and the job they are of; undefined for all other records. */
+	/** Returns the run kind and job that a journal record kind belongs to, if any. */
 	writing(journalKind: string): { readonly kind: RunKind; readonly jobId: string } | undefined {
 		const [name, jobId] = journalKind.split("/");
 		const kind = this.#kinds.find((known) => known.name === name);
 		return kind === undefined || jobId === undefined ? undefined : { kind, jobId };
 	}
 
-	/** The job has ended here. */
+	/** Releases the memory of an ended job. */
 	forget(jobId: string): void {
 		for (const kind of this.#kinds) kind.forget(jobId);
 	}

@@ -4,7 +4,7 @@
  * it caught up with its messages.
  */
 
-/** How often the clock is looked at, and the most that one look counts. */
+/** The sampling interval. One sample advances the clock by at most three intervals. */
 const LOOK_MS = 100;
 const MAX_PER_LOOK_MS = 3 * LOOK_MS;
 
@@ -28,7 +28,7 @@ export class AttendedClock {
 		this.#timer = setInterval(() => this.look(), LOOK_MS).unref();
 	}
 
-	/** Until the next start it runs with the wall clock, and wakes nobody. */
+	/** Stops sampling. Until the next start, the clock follows the wall clock and sets no timer. */
 	stop(): void {
 		this.look();
 		this.#mostPerLookMs = Number.POSITIVE_INFINITY;
@@ -36,12 +36,12 @@ export class AttendedClock {
 		this.#timer = undefined;
 	}
 
-	/** Milliseconds attended so far; never back. */
+	/** Returns the elapsed responsive time in milliseconds. Monotonic. */
 	nowMs(): number {
 		return this.#attendedMs + Math.min(this.#mostPerLookMs, this.#wallMs() - this.#lookedMs);
 	}
 
-	/** The event loop has come round. */
+	/** Takes a sample: the event loop is responsive. */
 	look(): void {
 		this.#attendedMs = this.nowMs();
 		this.#lookedMs = this.#wallMs();

@@ -7,8 +7,9 @@ import type { JobRuntime } from "./jobRuntime.ts";
 const YEAR_MS = 365 * 24 * 3600 * 1000;
 
 /**
- * Jobs with exact results that took this organization's same records within a year: those that began, or still may.
- * @param job not counted itself
+ * Counts the jobs with exact results on the same records within a year, including accepted ones that may
+ * still start.
+ * @param job excluded from the count
  */
 export function exactResultsBefore(
 	job: Pick<JobRuntime, "spec">,
@@ -20,7 +21,7 @@ export function exactResultsBefore(
 	}: {
 		readonly self: PeerId;
 		readonly ledger: Pick<BudgetLedger, "account">;
-		/** By this node's clock: whoever proposes a job may date it as it likes. */
+		/** Uses this node's clock, because a submitter can backdate its proposal. */
 		readonly knownSince: (jobId: string) => string | undefined;
 	},
 ): number {

@@ -31,21 +31,30 @@ import { declaredFor, leastParticipants, participationOf } from "../admission/se
 import { channelOf, type Generation, type Run, type RunEvent, type RunSurroundings } from "../runs/run.ts";
 import type { Runs } from "../runs/runs.ts";
 
-/** What a job needs of the node around it. */
+/** The node's services that a job uses. */
 export interface JobSurroundings
 	extends Omit<RunSurroundings, "mayHaveJoined" | "askWhoJoined" | "onEvent" | "onFault" | "onFailed"> {
-	/** What this organization declares about itself. */
+	/** The characteristics that this organization declares. */
 	readonly characteristics: Characteristics;
 	readonly gatherMs: number;
 	readonly plan: Planner;
 	readonly runs: Runs;
-	/** Beacon of a job's first start. @throws AlthingError as {@link StartBeacons.of} */
+	/**
+	 * Returns the beacon of a job's first start.
+	 * @throws AlthingError as {@link StartBeacons.of}
+	 */
 	readonly startBeacon: (start: JobStart) => Promise<Uint8Array>;
-	/** Parameters that this job goes on from, where it names a model. @throws AlthingError `job.no_starting_model` */
+	/**
+	 * Returns the parameters of the job's starting model, if it names one.
+	 * @throws AlthingError `job.no_starting_model`
+	 */
 	readonly startingParameters: (job: JobRuntime) => Promise<Float32Array | undefined>;
-	/** Whether a started job may train at once; otherwise {@link JobRuntime.resume} comes when its turn does. */
+	/**
+	 * Whether a started job may run immediately. Otherwise {@link JobRuntime.resume} is called when it gets a
+	 * slot.
+	 */
 	readonly admitted: (job: JobRuntime) => boolean;
-	/** Whether nothing is left to do: it is taken up again for those alone who ask about it, {@link JobRuntime.wake}. */
+	/** Whether nothing is left to do. Such a job is reopened only on request: see {@link JobRuntime.wake}. */
 	readonly isOver: (job: JobRuntime) => boolean;
 	readonly onEvent: (job: JobRuntime, event: JobEvent) => void | Promise<void>;
 }
@@ -53,7 +62,7 @@ export interface JobSurroundings
 export type JobEvent =
 	| { readonly kind: "agreement"; readonly output: AgreementOutput }
 	| RunEvent
-	/** A run is about to begin, and to read records. */
+	/** A run is about to start and read records. */
 	| { readonly kind: "takenUp" }
 	| { readonly kind: "fault"; readonly fault: Fault }
 	| { readonly kind: "failed"; readonly error: unknown };
@@ -75,18 +84,18 @@ export class JobRuntime {
 	readonly #around: JobSurroundings;
 	readonly #agreementDriver: MachineDriver<AgreementMessage, never, never, AgreementOutput, Uint8Array>;
 	#run: Run | undefined;
-	/** Of earlier runs: resolves when all that they promised is written. */
+	/** Resolves when the write-ahead records of all earlier runs are durable. */
 	#stopped: Promise<unknown> = Promise.resolve();
-	/** Counts beginnings and stops: a run that was to begin before the last of them does not. */
+	/** Incremented on each start and stop, which cancels any run that is still opening. */
 	#turn = 0;
-	/** What the journal held of runs when the process started; none once there was a run in it. */
+	/** The run records read at startup; undefined once a run has opened. */
 	#records: readonly Uint8Array[] | undefined;
-	/** By generation. */
+	/** The job's starts, by generation. */
 	readonly #starts: JobStart[];
-	/** The same, planned for their participants. */
+	/** The same starts, each with its plan. */
 	#generations: readonly Generation[] = [];
 	#waking: Promise<void> | undefined;
-	/** Training is stopped here by this organization, also for a start still to come. */
+	/** Whether this organization has paused the job. This also blocks a future start. */
 	#paused = false;
 
 	constructor(
@@ -135,7 +144,7 @@ export class JobRuntime {
 		return this.#around.charter;
 	}
 
-	/** Certified participants, once the job has started, with all that have joined it since. */
+	/** The certified participants, including later joiners. Undefined before the start. */
 	get participants(): readonly PeerId[] | undefined {
 		return this.#starts.at(-1)?.participants.map(({ response }) => response.peer);
 	}
@@ -149,12 +158,15 @@ export class JobRuntime {
 		return this.participants?.includes(this.#around.self.peer) ?? false;
 	}
 
-	/** Started under release 0.1, whose noise in shares did not cover that every member knows its own; it is kept. */
+	/**
+	 * Whether the job started under release 0.1, whose distributed noise ignored that each member knows its own
+	 * share. Such a job keeps its noise.
+	 */
 	get hasOldNoise(): boolean {
 		return this.agreement.startedByOldRelease && corruptionOf(this.charter) === 0;
 	}
 
-	/** Of the present round. */
+	/** The participation of the current round. */
 	get participation(): Participation | undefined {
 		return this.#generations[this.#run?.generation ?? 0]?.participation;
 	}
@@ -164,7 +176,7 @@ export class JobRuntime {
 		return this.#paused;
 	}
 
-	/** While it is under way here, or served to others. */
+	/** The run, while the job is running or being served to others. */
 	get run(): Run | undefined {
 		return this.#run;
 	}
@@ -178,12 +190,12 @@ export class JobRuntime {
 		this.#agreementDriver.step((nowMs) => this.agreement.respond(accept, reason, nowMs, publicSize));
 	}
 
-	/** The submitter's abort: ends the job for everybody. */
+	/** Aborts the job for all participants. Only the submitter may call this. */
 	abort(reason: string): void {
 		this.#agreementDriver.step(() => this.agreement.abort(reason));
 	}
 
-	/** Nobody joins the job any more. */
+	/** Closes the job to new participants. */
 	endAgreement(): void {
 		const told = this.agreement.end();
 		this.#agreementDriver.step(() => told);
@@ -202,11 +214,11 @@ export class JobRuntime {
 		);
 	}
 
-	/** A message of the started job. */
+	/** Delivers a message to the job's run. */
 	receive(from: PeerId, packet: Packet, channel: string): void {
 		const run = this.#run;
 		if (run === undefined) {
-			// Its message is not kept: a run that begins asks everybody what they want.
+			// The message can be dropped, because a starting run asks all peers to resend.
 			if (this.participants?.includes(from)) void this.wake();
 			return;
 		}
@@ -219,7 +231,7 @@ export class JobRuntime {
 		);
 	}
 
-	/** Somebody says that this round is certified: if we are behind, ask it. */
+	/** A peer announced that this round is certified. A lagging run requests the result. */
 	heardOfRound(from: PeerId, round: number): void {
 		this.#run?.heardOfRound?.(from, round);
 	}
@@ -229,7 +241,7 @@ export class JobRuntime {
 		this.#run?.connectivity(peer, connected);
 	}
 
-	/** Why no round can end at present, as far as this node's links tell. */
+	/** Returns why no round can complete with the current connections, if none can. */
 	outOfReach(): string | undefined {
 		return this.#run?.outOfReach?.();
 	}
@@ -238,12 +250,15 @@ export class JobRuntime {
 		return this.#run?.awaitsAgreement ?? false;
 	}
 
-	/** People of this organization agree that the job goes on. @returns false when it does not wait for that */
+	/**
+	 * Records this organization's consent to continue.
+	 * @returns false if the job was not waiting for it
+	 */
 	agree(): boolean {
 		return this.#run?.agree?.() ?? false;
 	}
 
-	/** Takes a job up again that is over, for somebody who asks about it. */
+	/** Reopens a finished job to answer a request. */
 	async wake(): Promise<void> {
 		if (this.#run !== undefined || this.#paused || !this.participates || !this.#around.isOver(this)) return;
 		this.#waking ??= this.#begin()
@@ -254,7 +269,7 @@ export class JobRuntime {
 		await this.#waking;
 	}
 
-	/** Stops training on this node; the job goes on elsewhere. {@link resume} takes it up again. */
+	/** Stops the run on this node, while the others continue. {@link resume} restarts it. */
 	async pause(): Promise<void> {
 		this.#paused = true;
 		this.#turn++;
@@ -264,12 +279,12 @@ export class JobRuntime {
 		await this.#stopped;
 	}
 
-	/** Not stopped here any more: {@link resume} comes when the job's turn does. */
+	/** Clears the pause. {@link resume} is called when the job gets a slot. */
 	unpause(): void {
 		this.#paused = false;
 	}
 
-	/** Begins, or goes on from what the journal holds by now. */
+	/** Starts the run, or resumes it from the journal. */
 	async resume(): Promise<void> {
 		this.#paused = false;
 		if (this.#starts.length > 0 && this.#run === undefined) await this.#begin();
@@ -285,7 +300,8 @@ export class JobRuntime {
 			this.#starts[output.generation] = output.start;
 			await this.#around.onEvent(this, { kind: "agreement", output });
 			if (!this.participates || this.#paused || !this.#around.admitted(this)) return;
-			// Not waited for: it needs the others for its beacon, and they may need what this member says of the start.
+			// Not awaited: the beacon needs the other members, who may be waiting for this node's agreement
+			// messages.
 			const takesPart = this.#run === undefined ? this.#begin() : this.#admitJoined();
 			takesPart
 				.catch((error: unknown) => this.#around.onEvent(this, { kind: "failed", error }))
@@ -301,7 +317,7 @@ export class JobRuntime {
 		try {
 			await this.#openRun(turn);
 		} catch (error) {
-			// Whoever stops a job, or the node, ends what its beginning waits for: that is no failure of the job.
+			// Stopping the job or the node interrupts a run that is opening. That is not a job failure.
 			if (this.#turn === turn) throw error;
 		}
 	}
@@ -332,7 +348,7 @@ export class JobRuntime {
 			},
 			this.#runSurroundings(),
 		);
-		// Stopped, or stopped and taken up again, in the meantime.
+		// The job was stopped, and perhaps resumed, in the meantime.
 		if (this.#turn !== turn) return;
 		this.#run = run;
 		this.#records = undefined;
@@ -348,7 +364,7 @@ export class JobRuntime {
 				this.agreement.responses.some((response) => response.peer === peer && response.accept),
 			askWhoJoined: (holder) => {
 				this.#agreementDriver.step(() => this.agreement.ask(holder));
-				// Known, but it could not be planned the first time.
+				// The generation may be known already, but have failed to plan.
 				void this.#admitJoined();
 			},
 			onEvent: (event) => onEvent(this, event),
@@ -368,7 +384,10 @@ export class JobRuntime {
 		return { start, participants, participation, plan: await planner(this.spec, participation) };
 	}
 
-	/** A job that cannot be run with those who joined goes on without them: everybody finds the same. */
+	/**
+	 * Plans generations until one fails. The job continues without the rest, and every node reaches the same
+	 * conclusion.
+	 */
 	async #plannedAsFarAsPossible(starts: readonly JobStart[]): Promise<Generation[]> {
 		const planned: Generation[] = [];
 		try {
@@ -379,20 +398,20 @@ export class JobRuntime {
 		return planned;
 	}
 
-	/** Members joined a job that runs here. */
+	/** Admits new generations to the current run. */
 	async #admitJoined(): Promise<void> {
 		const run = this.#run;
 		const joined = this.#starts.slice(this.#generations.length);
 		if (run?.admit === undefined || joined.length === 0) return;
 		const before = this.#generations;
 		const planned = await this.#plannedAsFarAsPossible(joined);
-		// Begun anew, or admitted by another call.
+		// The run restarted, or another call admitted them.
 		if (this.#run !== run || this.#generations !== before) return;
 		this.#generations = [...before, ...planned];
 		for (const generation of planned) run.admit(generation);
 	}
 
-	/** Ends the job here, once what is under way is done: whatever the reason is, it would be there again. */
+	/** Fails the job on this node once its current work has stopped. The error would recur on a retry. */
 	endFor(error: AlthingError): void {
 		const { onEvent, onFatal } = this.#around;
 		this.pause()
@@ -400,7 +419,7 @@ export class JobRuntime {
 			.catch(onFatal);
 	}
 
-	/** A message that does not decode is the sender's fault and nothing else's. */
+	/** Decodes a message. A decoding error is reported as the sender's fault, and does not affect the job. */
 	#decoded<T>(from: PeerId, decode: () => T, use: (message: T) => void): void {
 		let message: T;
 		try {
@@ -419,7 +438,7 @@ export class JobRuntime {
 	}
 }
 
-/** Said to the sender, who repeats what matters: this job alone is behind with its work. */
+/** Returns the backpressure error for one overloaded job. The sender retries the messages that matter. */
 function busy(jobId: string): AlthingError {
 	return new AlthingError(
 		"network.busy",

@@ -10,12 +10,12 @@ export class JobSlots {
 	readonly #patienceMs: number;
 	/** In order of arrival. */
 	readonly #queue = new Set<string>();
-	/** Jobs that train, with when they last made progress. */
+	/** The running jobs, each with the time of its last progress. */
 	readonly #training = new Map<string, number>();
 
 	/**
-	 * @param slots jobs that train at once, at least 1
-	 * @param patienceMs how long a job may hold its slot from others without a certified round
+	 * @param slots the number of concurrent jobs, at least 1
+	 * @param patienceMs how long a job may keep others waiting without certifying a round
 	 */
 	constructor(slots: number, patienceMs: number) {
 		this.#slots = slots;
@@ -28,8 +28,8 @@ export class JobSlots {
 	}
 
 	/**
-	 * The job wants to train.
-	 * @returns whether it may now; otherwise {@link next} names it when its turn comes
+	 * Requests a slot.
+	 * @returns whether the job may run now; otherwise {@link next} returns it later
 	 */
 	enter(job: string, nowMs: number): boolean {
 		if (this.#training.has(job)) return true;
@@ -53,7 +53,10 @@ export class JobSlots {
 		this.#queue.delete(job);
 	}
 
-	/** Jobs whose turn has come, taken out of the queue. @param only others stay in it */
+	/**
+	 * Dequeues and returns the jobs that get a slot.
+	 * @param only if set, admits only this job
+	 */
 	next(nowMs: number, only?: string): string[] {
 		const admitted: string[] = [];
 		let free = this.#slots - this.#counted(nowMs);

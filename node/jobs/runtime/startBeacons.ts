@@ -23,8 +23,8 @@ export class StartBeacons {
 	}
 
 	/**
-	 * Waits until enough holders of the key are connected.
-	 * @param start the job's first
+	 * Returns the beacon, waiting until enough key holders are connected.
+	 * @param start the job's first start
 	 * @throws AlthingError `keys.other_key`, `keys.none`
 	 */
 	async of(start: JobStart): Promise<Uint8Array> {
@@ -42,7 +42,7 @@ export class StartBeacons {
 		return beacon;
 	}
 
-	/** Nobody waits any more. */
+	/** Cancels pending draws. */
 	stop(): void {
 		this.#stopping.abort(new AlthingError("lifecycle.stopping", "The node is stopping."));
 	}

@@ -29,11 +29,11 @@ interface JobEntriesOptions {
 export interface Decision {
 	readonly by: FactsOf<"job.accepted">["by"];
 	readonly caller?: Caller | undefined;
-	/** Of the rule that refuses. */
+	/** The code of the rule that refused the job. */
 	readonly code?: string;
 }
 
-/** Each method resolves when its entry is on the disk. */
+/** Each method resolves when its entry is durable. */
 export class JobEntries {
 	readonly #options: JobEntriesOptions;
 	readonly #log: AuditLog;
@@ -43,7 +43,7 @@ export class JobEntries {
 		this.#log = options.store.audit;
 	}
 
-	/** @param caller who submits it here */
+	/** @param caller the submitter, if the job was submitted on this node */
 	async proposed(job: JobRuntime, caller?: Caller): Promise<void> {
 		const { spec, proposal } = job;
 		const traits = traitsOf(spec);
@@ -69,14 +69,14 @@ export class JobEntries {
 	}
 
 	async decided(job: JobRuntime, accepts: boolean, { by, caller, code }: Decision): Promise<void> {
-		// As the agreement does: an answer that comes too late is none.
+		// Like the agreement protocol, ignore an answer that comes too late.
 		if (job.agreement.ownResponse !== undefined || !job.agreement.isOpen) return;
 		const facts = { specificationHash: toHex(specificationHash(job.spec)), by, role: caller?.role, code };
 		const type = accepts ? "job.accepted" : "job.refused";
 		await this.#log.append({ type, actor: caller?.tokenName, ...subjectOf(job), facts });
 	}
 
-	/** Once for each set of participants, though every start of the node tells them again. */
+	/** Writes one entry per set of participants, although each restart reports the start again. */
 	async started(job: JobRuntime): Promise<void> {
 		const participants = (job.participants ?? []).map((peer) => named(job, peer));
 		const [last] = await this.#log.latest(1, { types: ["job.started"], job: job.jobId });
@@ -104,10 +104,10 @@ export class JobEntries {
 		await this.#log.append({ type: "release.made", ...subjectOf(job), facts });
 	}
 
-	/** Adds the releases that the journal proves and that a crash kept from being entered. */
+	/** Writes the release entries that the journal proves but a crash prevented. */
 	async recover(job: string, { rounds, charges }: Recovered): Promise<void> {
 		const [last] = await this.#log.latest(1, { types: ["job.proposed", "release.made"], job });
-		// Its rounds are older than the log.
+		// The job predates the audit log.
 		if (last === undefined) return;
 		const { round: entered = -1, mechanism = "none" } =
 			last.type === "release.made" ? last.facts : { mechanism: last.facts.privacy?.mechanism };

@@ -6,16 +6,18 @@ import type { Collection, Store } from "../../store/index.ts";
 const storedSchema = z.strictObject({
 	state: z.enum(["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]),
 	reason: z.string().optional(),
-	/** When this node first wrote down its state, by its own clock; in release 0.1 when it was proposed. */
+	/**
+	 * When this node first stored the job's state, by its own clock. In release 0.1, the time of the proposal.
+	 */
 	createdAt: z.string(),
-	/** One of too many that their submitter proposed in vain: nothing but this record is kept of it. */
+	/** Marks a pruned proposal that never started. Only this record remains. */
 	forgotten: z.boolean().optional(),
 });
 type Stored = z.infer<typeof storedSchema>;
 
-/** Taken up again by a person alone. */
+/** Only a person can resume a job in these states. */
 const STOPPED: readonly JobState[] = ["aborted", "failed"];
-/** Nothing is computed for it here any more, unless it is resumed. */
+/** A job in these states computes nothing unless it is resumed. */
 const ENDED = ["completed", "failed", "aborted", "rejected"] as const;
 
 export function isEnd(state: JobState): state is (typeof ENDED)[number] {
@@ -48,7 +50,10 @@ export class JobStates {
 		return this.#known.get(jobId)?.state ?? "proposed";
 	}
 
-	/** By this node's clock (ISO): no later than the job began here. Undefined while it is only proposed. */
+	/**
+	 * Returns when this node first stored the job's state (ISO, local clock). Undefined while the job is only
+	 * proposed.
+	 */
 	knownSince(jobId: string): string | undefined {
 		return this.#known.get(jobId)?.createdAt;
 	}
@@ -57,7 +62,7 @@ export class JobStates {
 		return this.#known.get(jobId)?.reason;
 	}
 
-	/** What this organization stopped, or what failed here, stays stopped over a restart. */
+	/** Whether the job was aborted or failed. It then stays stopped across restarts. */
 	isStopped(jobId: string): boolean {
 		return STOPPED.includes(this.of(jobId));
 	}
@@ -71,18 +76,18 @@ export class JobStates {
 		return this.#endedMs.get(jobId);
 	}
 
-	/** Whether {@link forget} was called for it, ever. */
+	/** Whether {@link forget} was ever called for the job. */
 	isForgotten(jobId: string): boolean {
 		return this.#forgotten.has(jobId);
 	}
 
-	/** Whether it takes part in rounds, or would if it could. */
+	/** Whether the job is running or waiting. */
 	isRunning(jobId: string): boolean {
 		const state = this.of(jobId);
 		return state === "running" || state === "waiting";
 	}
 
-	/** Durable when it resolves, and told at once. */
+	/** Takes effect immediately, and is durable when it resolves. */
 	async set({ jobId }: { readonly jobId: string }, state: JobState, reason?: string): Promise<void> {
 		const createdAt = this.knownSince(jobId) ?? new Date().toISOString();
 		const stored: Stored = { state, createdAt, ...(reason === undefined ? {} : { reason }) };
@@ -91,7 +96,7 @@ export class JobStates {
 		await this.#stored.put(jobId, stored);
 	}
 
-	/** Nothing of the job is kept but that it is not to be taken up again. */
+	/** Forgets a job, keeping only a marker so that it is never restored. */
 	async forget({ jobId }: { readonly jobId: string }): Promise<void> {
 		const known = this.#known.get(jobId) ?? { state: "proposed", createdAt: new Date().toISOString() };
 		this.#forgotten.add(jobId);

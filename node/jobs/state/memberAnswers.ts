@@ -22,7 +22,7 @@ export class MemberAnswers {
 		await this.#stored.put(`${jobId}/${peer}`, { accept, reason });
 	}
 
-	/** By peer. */
+	/** Returns a job's responses by peer. */
 	async of({
 		jobId,
 		agreement,
@@ -36,7 +36,7 @@ export class MemberAnswers {
 		return answers;
 	}
 
-	/** Of a job of which nothing else is kept either. */
+	/** Deletes the responses to a forgotten job. */
 	async forget(jobId: string): Promise<void> {
 		const keys: string[] = [];
 		for await (const key of this.#stored.keys(`${jobId}/`)) keys.push(key);

@@ -18,7 +18,7 @@ type Facts = MechanismExecution["parameters"];
 export class RecordKeeping {
 	readonly #store: Store;
 	readonly #budgets: Budgets;
-	/** Epsilon recorded so far, by budget and part: what a further execution adds is the rest. */
+	/** The epsilon recorded so far, by budget and partition. Each execution records only its increase. */
 	readonly #consumed = new Map<string, number>();
 
 	constructor(store: Store, budgets: Budgets) {
@@ -26,7 +26,7 @@ export class RecordKeeping {
 		this.#budgets = budgets;
 	}
 
-	/** The job as it stands. */
+	/** Writes the job's current record. */
 	async job(job: JobRuntime, status: string, completedAt?: string): Promise<void> {
 		const { spec, proposal } = job;
 		const { recorded } = traitsOf(spec);
@@ -48,7 +48,7 @@ export class RecordKeeping {
 		});
 	}
 
-	/** A round is over: who was in it, the session among them, and what it spent here. */
+	/** Records a completed round: its participants, its session and its local cost. */
 	async round(job: JobRuntime, finished: FinishedRound): Promise<void> {
 		const { session, payment, usage, ...round } = finished;
 		const at = new Date().toISOString();
@@ -59,7 +59,7 @@ export class RecordKeeping {
 		]);
 	}
 
-	/** What a release ran and spent here. */
+	/** Records the mechanism executions and budget use of a release. */
 	async executed(
 		job: JobRuntime,
 		{ metrics, seconds }: Pick<FinishedRound, "metrics"> & { readonly seconds: number },
@@ -86,8 +86,8 @@ export class RecordKeeping {
 	}
 
 	/**
-	 * Writes what a crash kept from being written after a round was certified. How long the round
-	 * took is not known any more: its duration is 0, and the parameters say that it was recovered.
+	 * Writes the executions that a crash left unrecorded after a certified round. Their duration is unknown and
+	 * recorded as 0, and their parameters mark them as recovered.
 	 */
 	async recover({ charges, rounds }: Recovered): Promise<void> {
 		const metrics = rounds.at(-1)?.metrics ?? {};
@@ -105,12 +105,12 @@ export class RecordKeeping {
 		}
 	}
 
-	/** Has the tight accountant state what the job has spent at the delta it promises. */
+	/** Has the tight accountant compute the job's epsilon at the job's delta. */
 	async #settle(spec: Specification, jobId: string): Promise<void> {
 		await this.#budgets.settleJob(spec.data.set, jobId, this.#deltaOf(spec));
 	}
 
-	/** The delta that the job promises; the data set's limit where it promises none. */
+	/** Returns the job's delta, or the account's if the job has no guarantee. */
 	#deltaOf(spec: Specification): number {
 		return traitsOf(spec).promise?.delta ?? this.#budgets.ledger.account(spec.data.set)?.limits.delta ?? 0;
 	}
@@ -163,7 +163,7 @@ export class RecordKeeping {
 		});
 	}
 
-	/** One mechanism that ran on one part of the data, and what it added to what its job had spent there. */
+	/** Records one mechanism execution on one partition, with the epsilon that it added to the job's total. */
 	async #execution(charge: ChargeView, ran: Execution): Promise<void> {
 		const { chargeId, dataset, jobId, partition, round, event } = charge;
 		const id = budgetId(dataset, jobId);
@@ -200,7 +200,7 @@ export class RecordKeeping {
 	async #budget(spec: Specification, jobId: string, at: string): Promise<void> {
 		const { promise } = traitsOf(spec);
 		if (promise === undefined) return;
-		// Its account's name, as charges have it: another name for the same records has none of its own.
+		// Use the account's name, as charges do. An alias for the same records has no account of its own.
 		const dataset = this.#budgets.ledger.account(spec.data.set)?.id ?? spec.data.set;
 		const id = budgetId(dataset, jobId);
 		const before = await this.#store.budgets.get(id);
@@ -215,7 +215,7 @@ export class RecordKeeping {
 			consumedEpsilon: larger.epsilon,
 			consumedDelta: delta,
 			compositionMethod: larger.method,
-			// Disjoint records, so the phases run in parallel: each may spend all.
+			// The partitions are disjoint, so by parallel composition each may spend the full budget.
 			allocation: { training: { epsilon, delta }, evaluation: { epsilon, delta } },
 			createdAt: before?.createdAt ?? at,
 			updatedAt: at,
@@ -223,10 +223,10 @@ export class RecordKeeping {
 	}
 }
 
-/** What is written down of a mechanism that ran. */
+/** The recorded facts of a mechanism execution. */
 interface Execution {
 	readonly mechanism: string;
-	/** At which its epsilon is stated. */
+	/** The delta at which epsilon is stated. */
 	readonly delta: number;
 	/** See PrivacyGuarantee. */
 	readonly filterEpsilon: number | undefined;

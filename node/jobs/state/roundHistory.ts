@@ -19,9 +19,9 @@ export class RoundHistory {
 	readonly #store: HistoryStore;
 	readonly #completionKey: string;
 	readonly #stored: Collection<RoundView>;
-	/** Lost with the rounds, as the index alone has both. */
+	/** Stored in the index too, so that it is lost whenever the rounds are. */
 	readonly #completion: Collection<z.infer<typeof completionSchema>>;
-	/** {@link roundsOver} by job, once asked for: lists of jobs ask again and again. */
+	/** Caches {@link roundsOver} by job, because job lists call it repeatedly. */
 	readonly #over = new Map<string, number>();
 
 	constructor(store: HistoryStore, of: JobsOf) {
@@ -31,18 +31,18 @@ export class RoundHistory {
 		this.#completion = store.collection("job-rounds-completion", completionSchema, "index");
 	}
 
-	/** In the order of their rounds. */
+	/** Returns a job's rounds in order. */
 	async of(jobId: string): Promise<RoundView[]> {
 		let rounds = 0;
 		for await (const _ of this.#stored.keys(keyOf(jobId))) rounds += 1;
 		const views: RoundView[] = [];
 		for await (const [, view] of this.#stored.entries(keyOf(jobId))) views.push(view);
-		// What is damaged is gone with that: the next start tells it from the journal.
+		// Some rounds were damaged. The next startup rebuilds them from the journal.
 		if (views.length < rounds) await this.#completion.delete(this.#completionKey);
 		return views;
 	}
 
-	/** From a round on, in order; takes no longer for all the rounds before it. */
+	/** Returns the rounds from `first` on, without reading the earlier ones. */
 	async from(jobId: string, first: number): Promise<RoundView[]> {
 		if (first === 0) return this.of(jobId);
 		const views: RoundView[] = [];
@@ -53,7 +53,7 @@ export class RoundHistory {
 		return views;
 	}
 
-	/** Rounds up to the last one that is told. */
+	/** Returns the number of rounds up to and including the last stored one. */
 	async roundsOver(jobId: string): Promise<number> {
 		return this.#over.get(jobId) ?? this.#noteOver(jobId, await this.#storedOver(jobId));
 	}
@@ -70,25 +70,25 @@ export class RoundHistory {
 		return last === undefined ? 0 : Number(last.slice(keyOf(jobId).length)) + 1;
 	}
 
-	/** Takes the place of what was told of that round before. */
+	/** Stores a round, replacing any earlier view of it. */
 	async put(jobId: string, view: RoundView): Promise<void> {
 		await this.#stored.put(keyOf(jobId, view.round), view);
 		this.#noteOver(jobId, Math.max(view.round + 1, await this.roundsOver(jobId)));
 	}
 
-	/** Whether the rounds of the whole journal are told: {@link complete} then needs its newest ones alone. */
+	/** Whether the history covers the whole journal. If so, {@link complete} needs only the newest records. */
 	async isComplete(): Promise<boolean> {
 		return (await this.#completion.get(this.#completionKey))?.isComplete === true;
 	}
 
-	/** Every round that the journal proves was given to {@link complete}. */
+	/** Records that every round in the journal was passed to {@link complete}. */
 	async noteComplete(): Promise<void> {
 		await this.#completion.put(this.#completionKey, { isComplete: true });
 	}
 
 	/**
-	 * Adds the rounds that are missing here.
-	 * @param rounds what the journal proves to be certified, in order
+	 * Adds any missing rounds.
+	 * @param rounds the rounds that the journal proves certified, in order
 	 */
 	async complete(jobId: string, rounds: readonly ProvenRound[]): Promise<void> {
 		const missing: ProvenRound[] = [];
@@ -104,14 +104,14 @@ export class RoundHistory {
 	}
 }
 
-/** In the order of rounds; without one, what those of a job begin with. */
+/** Returns a key that sorts by round, or the job's key prefix if no round is given. */
 function keyOf(jobId: string, round?: number): string {
 	return `${jobId}/${round === undefined ? "" : String(round).padStart(7, "0")}`;
 }
 
 /**
- * The journal has no times but those of the mechanisms that ran here, and no bytes: a round without this site's part
- * counts as finished with the one before it.
+ * Rebuilds a round's view from the journal, which has no byte counts and only the times of local mechanism
+ * executions. A round without this node's input gets the finish time of the round before it.
  */
 function toldByJournal(
 	{ round, attempt, survivors, coordinator, excluded, leftOut, metrics }: ProvenRound,

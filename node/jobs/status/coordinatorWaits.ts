@@ -11,7 +11,7 @@ import type { Network } from "../../network/port.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 
 const METHOD = "round-wait";
-/** Of a younger round nobody is asked, and of one job no more often. */
+/** The coordinator is asked only about rounds older than this, and at most this often per job. */
 const SLOW_MS = 2000;
 const TIMEOUT_MS = 1500;
 const MAX_TOLD = 256;
@@ -36,7 +36,10 @@ export class CoordinatorWaits {
 		this.#options = options;
 	}
 
-	/** @returns what ends it */
+	/**
+	 * Answers participants' requests.
+	 * @returns a function that stops serving
+	 */
 	serve(find: (jobId: string) => Job | undefined): () => void {
 		const { network } = this.#options;
 		return network.onRequest(METHOD, (from, { body }) => {
@@ -48,7 +51,7 @@ export class CoordinatorWaits {
 		});
 	}
 
-	/** What the job's run waits for; as this node alone sees it where the coordinator does not answer. */
+	/** Returns the job's current wait. Falls back to this node's view if the coordinator does not answer. */
 	async of(job: Job, nowMs: number): Promise<Wait | undefined> {
 		const { self } = this.#options.network;
 		const wait = job.run?.wait?.();

@@ -26,10 +26,10 @@ export interface Draft {
 
 type Problem = JobCheck["problems"][number];
 
-/** Errors name a job that came over RPC so. */
+/** The file name that errors use for a job submitted over RPC. */
 const FILE = "job";
 
-/** Keys that refusals are about, where their words do not begin with one. */
+/** The job key that each refusal code refers to, for messages that do not start with a key. */
 const KEY_BY_CODE: Readonly<Record<string, string>> = {
 	"budget.exceeded": "privacy.epsilon",
 	"policy.epsilon": "privacy.epsilon",
@@ -46,7 +46,7 @@ const KEY_BY_CODE: Readonly<Record<string, string>> = {
 	"policy.model_size": "model",
 };
 
-/** @param judge of a job that can be read; may throw what submitting it would */
+/** @param judge checks a parsed job; may throw the same errors as submitting it */
 export async function checkJobFile(
 	text: string,
 	judge: (spec: JsonObject) => Promise<JobCheck>,
@@ -64,7 +64,7 @@ export async function checkJobFile(
 	return { ...found, problems: found.problems.map((problem) => withKey(problem, spec)) };
 }
 
-/** By this organization's policy, data and budget, as if it had proposed the job. */
+/** Checks a draft against this organization's policy, data and budget. */
 export async function judgeDraft(
 	{ spec, charter, submitter, who, plan, notices }: Draft,
 	decisions: Pick<JobDecisions, "judge" | "costOf">,
@@ -95,6 +95,6 @@ function problemsOf({ code, message, facts }: AlthingError): Problem[] {
 
 function withKey(problem: Problem, spec: JsonObject): Problem {
 	const key = problem.key || (/^[a-z]+(\.\w+)+/.exec(problem.message)?.[0] ?? KEY_BY_CODE[problem.code]);
-	// A query has its promise inside its question.
+	// A query job has its privacy parameters under `query`.
 	return { ...problem, key: "query" in spec && key?.startsWith("privacy.") ? `query.${key}` : key };
 }

@@ -9,14 +9,14 @@ import type { MemberAnswer } from "../state/memberAnswers.ts";
 
 interface Known {
 	readonly self: PeerId;
-	/** This node among them. */
+	/** Includes this node. */
 	readonly connected: ReadonlySet<PeerId>;
 	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
 	/** Jobs that wait for a slot here, in order. */
 	readonly queue: readonly string[];
-	/** Of the job's run, where its protocol tells. */
+	/** The run's current wait, if its protocol reports one. */
 	readonly wait: Wait | undefined;
-	/** By the machines' clock. */
+	/** The time on the protocol clock. */
 	readonly nowMs: number;
 }
 
@@ -24,7 +24,7 @@ type Finding = Pick<JobNow, "step" | "message"> & Pick<Wait, "awaited">;
 
 const MAX_NAMES = 5;
 
-/** Ends the sentence "Waiting for somebody to". */
+/** Completes the sentence "Waiting for NAME to ...". */
 const OWED: Readonly<Record<Step, string>> = {
 	keys: "send keys for the round",
 	shares: "distribute and verify the mask shares",
@@ -42,9 +42,9 @@ const OWED: Readonly<Record<Step, string>> = {
 	computation: "perform the next step of the computation",
 };
 
-/** For a job that has not ended here; undefined where it goes on without this organization for good. */
+/** Returns the live status of an unfinished job. Undefined if this organization can no longer participate. */
 export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
-	// The agreement knows of a start before the job has taken it up.
+	// The agreement learns of a start before the runtime does.
 	const { started, isOpen } = job.agreement;
 	if (!isOpen && !started?.start.participants.some(({ response }) => response.peer === known.self))
 		return undefined;

@@ -14,7 +14,7 @@ import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { JobStates } from "../state/jobStates.ts";
 import type { MemberAnswer } from "../state/memberAnswers.ts";
 
-/** @param roundsOver here, for a job without a run */
+/** @param roundsOver the number of stored rounds, used if the job has no run */
 export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number): JobSummary {
 	const { jobId, spec, proposal } = job;
 	const own = job.agreement.ownResponse;
@@ -39,7 +39,7 @@ export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number
 	};
 }
 
-/** What there is beside the summary. @param known peers as the network knows them, answers by peer */
+/** Returns the details that `job show` adds to the summary. */
 export function detailOf(
 	job: JobRuntime,
 	{
@@ -98,7 +98,7 @@ export function splitRounds(
 	return { history: all.filter(({ round }) => round < rounds), ...(finalEvaluation && { finalEvaluation }) };
 }
 
-/** What an organization should know that takes part with these records. */
+/** Returns the notices for an organization that participates with this dataset. */
 export function noticesOf(
 	spec: ResolvedSpecification,
 	own: { readonly safeHarbor?: true | undefined } | undefined,
@@ -114,7 +114,10 @@ export function noticesOf(
 	];
 }
 
-/** What `job show` tells of a round, from now on and after a restart. @param epsilonSpent by the job so far */
+/**
+ * Returns the stored view of a round.
+ * @param epsilonSpent the job's total so far
+ */
 export function roundViewOf(finished: FinishedRound, epsilonSpent: number): RoundView {
 	const { round, attempt, invited, survivors, excluded, leftOut, metrics, usage } = finished;
 	const { term, coordinator, bytesSent, bytesReceived, seconds } = usage;

@@ -3,9 +3,9 @@ import type { TaskTimes } from "../../workers/workerPool.ts";
 
 export interface JobUse {
 	readonly job: string;
-	/** Tasks handed to the worker threads and not finished: waiting, or being worked on. */
+	/** The number of tasks that are queued or running. */
 	readonly outstanding: number;
-	/** Tasks finished, the seconds they held a thread, and the longest that one waited for it. */
+	/** The number of finished tasks, their total thread time, and their longest wait for a thread. */
 	readonly tasks: number;
 	readonly threadSeconds: number;
 	readonly longestWaitSeconds: number;
@@ -16,7 +16,7 @@ type Counted = { -readonly [K in keyof Omit<JobUse, "job">]: JobUse[K] };
 export class JobUses {
 	readonly #uses = new Map<string, Counted>();
 
-	/** Counts one task of a job, from here until it is over. */
+	/** Runs one task of a job and records its times. */
 	async count<R>(job: string, run: (onMeasured: (times: TaskTimes) => void) => Promise<R>): Promise<R> {
 		const use = this.#uses.get(job) ?? { outstanding: 0, tasks: 0, threadSeconds: 0, longestWaitSeconds: 0 };
 		this.#uses.set(job, use);
@@ -36,7 +36,7 @@ export class JobUses {
 		return [...this.#uses].map(([job, use]) => ({ job, ...use }));
 	}
 
-	/** The job has ended here. */
+	/** Discards the counts of an ended job. */
 	forget(job: string): void {
 		this.#uses.delete(job);
 	}

@@ -18,11 +18,11 @@ import type { Collection, Store } from "../../store/index.ts";
 const blobHash = z.string().regex(/^[0-9a-f]{64}$/);
 
 const recordSchema = z.strictObject({
-	/** Blob of the state that counts; none before the first round that did. */
+	/** The blob of the committed state; absent before the first commit. */
 	state: blobHash.optional(),
-	/** Blob of the order in which its records are those of other organizations. */
+	/** The blob of the aligned record order. */
 	order: blobHash.optional(),
-	/** Everything is done that the job leaves to be done when its rounds are over. */
+	/** Whether the work that follows the last round is done. */
 	finished: z.boolean().optional(),
 	proposals: z.array(
 		z.strictObject({
@@ -38,7 +38,7 @@ type Kept = z.infer<typeof recordSchema>;
 const orderSchema = z.strictObject({ rows: z.instanceof(Uint8Array), digest: z.instanceof(Uint8Array) });
 
 export interface SettledRound extends Pick<RoundResult, "round" | "outcome" | "survivors"> {
-	/** The only attempt that can have opened this site's part; undefined where no certificate says which. */
+	/** The only attempt that can have unmasked this node's input; undefined if no certificate names one. */
 	readonly attempt: number | undefined;
 }
 
@@ -46,7 +46,7 @@ export class LocalStates {
 	readonly #blobs: Store["blobs"];
 	readonly #records: Collection<Kept>;
 	readonly #self: PeerId;
-	/** Changes take turns: each reads the record that it replaces. */
+	/** Serializes changes, because each reads the record that it replaces. */
 	#last: Promise<unknown> = Promise.resolve();
 
 	constructor(store: Pick<Store, "blobs" | "collection">, self: PeerId) {
@@ -56,10 +56,10 @@ export class LocalStates {
 	}
 
 	/**
-	 * The state that counts; undefined before there is one. A standing proposal counts at once: its noise may have been
-	 * seen, so a round that is computed again, as after a restart, must not draw that noise a second time.
-	 * @param assumed a round that is not certified yet, and is taken as if it were; nothing is stored of that
-	 * @throws AlthingError `store.corrupt_record` when the disk has lost it: nobody else has one
+	 * Returns the committed state, if any. A standing proposal counts immediately: its noise may have been
+	 * seen, so a recomputed round must not draw that noise again.
+	 * @param assumed an uncertified round to treat as certified; nothing is stored for it
+	 * @throws AlthingError `store.corrupt_record` if the state is missing on disk
 	 */
 	async latest(jobId: string, assumed?: SettledRound): Promise<Uint8Array | undefined> {
 		const kept = await this.#kept(jobId);
@@ -78,13 +78,16 @@ export class LocalStates {
 		);
 	}
 
-	/** Stores durably in which order the site's records are those of other organizations. */
+	/** Durably stores the aligned record order. */
 	async align(jobId: string, { rows, digest }: CommonOrder): Promise<void> {
 		const bytes = encodeCanonical({ rows: new Uint8Array(rows.slice().buffer), digest });
 		await this.#change(jobId, async (kept) => ({ ...kept, order: await this.#blobs.put(bytes) }));
 	}
 
-	/** That order; undefined before there is one. @throws AlthingError `store.corrupt_record` as {@link latest} */
+	/**
+	 * Returns the aligned record order, if any.
+	 * @throws AlthingError `store.corrupt_record` as {@link latest}
+	 */
 	async order(jobId: string): Promise<CommonOrder | undefined> {
 		const { order } = await this.#kept(jobId);
 		if (order === undefined) return undefined;
@@ -98,8 +101,8 @@ export class LocalStates {
 	}
 
 	/**
-	 * Stores durably what the site keeps if its contribution to this attempt is summed.
-	 * @param standing whatever becomes of the round
+	 * Durably stores the state to commit if this attempt's contribution is summed.
+	 * @param standing commit it whatever the round's outcome
 	 */
 	async propose(
 		jobId: string,
@@ -116,7 +119,7 @@ export class LocalStates {
 		});
 	}
 
-	/** Takes up a certified round of the job; again, or for a round without a proposal, it changes nothing. */
+	/** Commits or discards the proposals of a certified round. Idempotent. */
 	async settle(jobId: string, certified: SettledRound): Promise<void> {
 		await this.#change(jobId, async (kept) => this.#after(kept, certified));
 	}
@@ -137,7 +140,7 @@ export class LocalStates {
 		};
 	}
 
-	/** Stores durably what the site keeps after the job's end. */
+	/** Durably stores the final state of a job. */
 	async finish(jobId: string, bytes: Uint8Array): Promise<void> {
 		await this.#change(jobId, async ({ order }) => {
 			const state = await this.#blobs.put(bytes);
@@ -145,7 +148,10 @@ export class LocalStates {
 		});
 	}
 
-	/** Replaces a job's record, the record first: it must never name a state that is gone. */
+	/**
+	 * Replaces a job's record, and only then deletes unused blobs. A record must never refer to a deleted
+	 * state.
+	 */
 	async #change(jobId: string, changed: (kept: Kept) => Promise<Kept>): Promise<void> {
 		const turn = this.#last.then(async () => {
 			const before = await this.#kept(jobId);

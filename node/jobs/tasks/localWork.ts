@@ -38,7 +38,7 @@ import type { LocalStates } from "./localStates.ts";
 import { type ChargedJob, RoundCharges } from "./roundCharges.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "./trainingTasks.ts";
 
-/** Longer than any plan takes: what does not end by then is no job to take part in. */
+/** Longer than any reasonable plan takes. A job whose planning times out is refused. */
 const PLAN_TIMEOUT_MS = 60_000;
 
 export interface LocalWorkOptions extends KeyQuotaOptions {
@@ -48,20 +48,20 @@ export interface LocalWorkOptions extends KeyQuotaOptions {
 	readonly evaluatedModels: EvaluatedModels;
 	readonly budgets: Budgets;
 	readonly siteStates: LocalStates;
-	/** Of files with what this organization alone has learned, and of those that jobs under way need. */
+	/** The directory for local results and for the working files of running jobs. */
 	readonly resultsDirectory: string;
 	readonly log: Pick<Logger, "error">;
 	readonly backend: BackendName;
-	/** Longest that one task of a job may hold a worker thread. */
+	/** The longest that one task may hold a worker thread. */
 	readonly taskTimeoutMs: number;
 }
 
 type Task = (job: never, task: never) => Promise<LocalOutcome<unknown>>;
 
-/** What techniques do with a site's records; everything else goes by what is public. */
+/** The tasks that read records. All others use only public data. */
 const WITH_RECORDS = new Set(["contribute", "personalize", "trainOwn", "listCommon"]);
 
-/** Carries out by name what a technique does at a site, each function on a worker thread. */
+/** Runs one of a technique's tasks by name, on a worker thread. */
 export type WorkerTasks<Tasks extends Record<keyof Tasks, Task>> = <Name extends keyof Tasks & string>(
 	job: ChargedJob,
 	name: Name,
@@ -74,7 +74,7 @@ export class LocalWork {
 	readonly uses = new JobUses();
 	readonly charges: RoundCharges;
 	readonly keyQuota: KeyQuota;
-	/** By job: kept as long as it runs, so that jobs on one data set share them. */
+	/** Each job's records, held while it runs so that jobs on one dataset share them. */
 	readonly #records = new Map<string, Promise<LocalRecords>>();
 
 	constructor(options: LocalWorkOptions) {
@@ -91,21 +91,21 @@ export class LocalWork {
 		return this.#options.siteStates;
 	}
 
-	/** Names of the feature columns in this organization's file; undefined where it has no such data set. */
+	/** Returns the names of a dataset's feature columns, or undefined if it is not registered. */
 	headerOf(set: string): readonly string[] | undefined {
 		return this.#options.datasets.get(set)?.columns;
 	}
 
 	/**
-	 * Sizes a job's noise on the pool: a proposal is anybody's, and must not hold up the event loop.
-	 * @param submitter whose proposals share a turn, so that many of one member delay no other's
+	 * Plans a job on the worker pool. Any member can propose a job, so planning must not block the event loop.
+	 * @param submitter the scheduling group, so that one member's proposals cannot delay another's
 	 */
 	async plan(spec: ResolvedSpecification, participation: Participation, submitter: PeerId): Promise<JobPlan> {
 		const answer = await this.#planned({ kind: "plan", spec, participation }, submitter);
 		return techniqueOf(spec).jobPlan(spec, participation, answerOf(answer, "planned").plan);
 	}
 
-	/** What a job takes under each protocol that it may have, the quickest one first. */
+	/** Estimates a job's cost under each possible protocol, fastest first. */
 	async compareProtocols(job: OpenJob, circumstances: Circumstances): Promise<readonly ProtocolEstimate[]> {
 		const answer = await this.#planned({ kind: "compareProtocols", job, circumstances }, this.self);
 		return answerOf(answer, "protocols").estimates;
@@ -120,7 +120,7 @@ export class LocalWork {
 		return this.#options.pool.run(task, { group: `plans of ${submitter}`, timeoutMs: PLAN_TIMEOUT_MS });
 	}
 
-	/** @typeParam Tasks - what techniques do for one kind of run, as their `workerTasks` have it */
+	/** @typeParam Tasks - the `workerTasks` that techniques provide for one run kind */
 	tasks<Tasks extends Record<keyof Tasks, Task>>(): WorkerTasks<Tasks> {
 		return async (job, name, task, transfer) => {
 			const held = WITH_RECORDS.has(name) ? this.#held(job) : undefined;
@@ -136,7 +136,7 @@ export class LocalWork {
 		};
 	}
 
-	/** Jobs share the threads' time evenly, whatever the size of their tasks. */
+	/** Runs a task on the pool. Jobs share thread time evenly, whatever the size of their tasks. */
 	run(
 		{ jobId }: Pick<ChargedJob, "jobId">,
 		task: WorkerTask,
@@ -149,8 +149,8 @@ export class LocalWork {
 	}
 
 	/**
-	 * Records in memory; undefined where passes over them are all that the job takes.
-	 * @throws AlthingError `job.no_data`, `data.changed` when the file is another than was registered
+	 * Loads the job's records. Undefined if the job only streams them.
+	 * @throws AlthingError `job.no_data`; `data.changed` if the file changed since it was registered
 	 */
 	async #recordsOf(job: ChargedJob): Promise<LocalRecords | undefined> {
 		const { jobId, spec, plan } = job;
@@ -174,7 +174,7 @@ export class LocalWork {
 		return records;
 	}
 
-	/** All of them, in the order of the other organizations where the job has them in one. */
+	/** Loads all records, in aligned order if the job has one. */
 	async #whole({ jobId, spec }: ChargedJob): Promise<Extract<LocalRecords, { kind: "whole" }>> {
 		const { datasets, siteStates } = this.#options;
 		const dataset = await datasets.records(spec.data.set, spec.data.description);
@@ -185,7 +185,7 @@ export class LocalWork {
 		return { kind: "whole", dataset: gather(dataset, order.rows, SharedArrayBuffer), digest: order.digest };
 	}
 
-	/** What comparing keys takes, on a worker thread: see keyTasks.ts. */
+	/** Runs a PSI task on a worker thread: see keyTasks.ts. */
 	async onKeys<Name extends keyof KeyTasks>(
 		job: Pick<ChargedJob, "jobId">,
 		name: Name,
@@ -195,8 +195,9 @@ export class LocalWork {
 	}
 
 	/**
-	 * Keys of the job's records, in the order of the file.
-	 * @throws AlthingError `job.no_data`, `job.no_key`, `data.changed` when the file is another than was registered
+	 * Returns the keys of the job's records, in file order.
+	 * @throws AlthingError `job.no_data`, `job.no_key`; `data.changed` if the file changed since it was
+	 *   registered
 	 */
 	async keys({ spec }: Pick<ChargedJob, "spec">): Promise<readonly string[]> {
 		const { datasets } = this.#options;
@@ -209,9 +210,9 @@ export class LocalWork {
 	}
 
 	/**
-	 * What a round needs of a pass over the records, by the job's own thread.
-	 * @param onAway told when a trainer holds the records and is away, which is then waited for
-	 * @returns undefined where the records are in memory, or a trainer is asked about them step by step
+	 * Streams the records for one round, on the job's own thread.
+	 * @param onAway called when the trainer that holds the records is detached and is being waited for
+	 * @returns undefined if the records are in memory or held by a trainer
 	 * @throws AlthingError `data.cannot_stream`, `job.no_data`, and as {@link requireCurrentFit}
 	 */
 	async streamed(
@@ -256,7 +257,7 @@ export class LocalWork {
 	}
 
 	/**
-	 * A pass over the keys of the job's records, which are never in memory.
+	 * Streams the keys of the job's records without loading them all.
 	 * @throws AlthingError `job.no_data`, `data.*`, `psi.same_keys`
 	 */
 	overKeys<Kind extends KeyPass["kind"]>(job: ChargedJob, pass: KeyPass<Kind>): Promise<KeyPassResult<Kind>> {
@@ -265,22 +266,25 @@ export class LocalWork {
 		return datasets.streams.overKeys(datasets.source(job.spec.data.set), pass);
 	}
 
-	/** For files that the job needs here while it is under way: they go when it ends. */
+	/** Returns the directory for a job's working files, which are deleted when it ends. */
 	directoryOf(jobId: string): string {
 		return join(this.#options.resultsDirectory, ".under-way", jobId);
 	}
 
-	/** For files that later jobs go on with. */
+	/** The directory for files that later jobs reuse. */
 	get lastingDirectory(): string {
 		return join(this.#options.resultsDirectory, ".published");
 	}
 
-	/** Sealed on the disk. */
+	/** Returns a collection that is encrypted on disk. */
 	collection<T>(name: string, schema: z.ZodType<T>): Collection<T> {
 		return this.#options.store.collection(name, schema as never) as Collection<T>;
 	}
 
-	/** When the job's data set was registered: it is another one afterwards. @throws AlthingError `job.no_data` */
+	/**
+	 * Returns when the job's dataset was registered. A new registration means different data.
+	 * @throws AlthingError `job.no_data`
+	 */
 	registeredAt(job: Pick<ChargedJob, "spec">): string {
 		return this.#dataset(job).addedAt;
 	}
@@ -291,7 +295,7 @@ export class LocalWork {
 		return trainingRows + heldOutRows;
 	}
 
-	/** The job has ended here: gives back what it holds in memory, here and in every worker. */
+	/** Releases an ended job's memory, here and in every worker, and deletes its working files. */
 	forget(jobId: string): void {
 		this.charges.forget(jobId);
 		this.#records.delete(jobId);
@@ -302,13 +306,13 @@ export class LocalWork {
 		void this.#deleteFilesOf(jobId);
 	}
 
-	/** A node that was killed at the end of a job has its files left. */
+	/** Deletes working files that a crash left behind. */
 	async deleteFilesOfEnded(hasEnded: (jobId: string) => boolean): Promise<void> {
 		const left = await readdir(this.directoryOf("")).catch(() => []);
 		await Promise.all(left.filter(hasEnded).map((jobId) => this.#deleteFilesOf(jobId)));
 	}
 
-	/** Rejects never: it is not waited for where a job ends. */
+	/** Never rejects, because callers do not await it. */
 	async #deleteFilesOf(jobId: string): Promise<void> {
 		try {
 			// A pass over the keys may still be writing there, and find its folder gone.
@@ -318,7 +322,10 @@ export class LocalWork {
 		}
 	}
 
-	/** The job's data set where a trainer holds its records. @throws AlthingError `job.no_data` */
+	/**
+	 * Returns the job's dataset and trainer, if a trainer holds the records.
+	 * @throws AlthingError `job.no_data`
+	 */
 	#held(job: Pick<ChargedJob, "spec">) {
 		const dataset = this.#dataset(job);
 		const trainer = trainerOf(dataset);
@@ -336,7 +343,7 @@ export class LocalWork {
 	}
 
 	#siteJob({ jobId, spec, plan, submitter }: ChargedJob): LocalJob {
-		// Who only computes has no data set of that name, or none that is asked for.
+		// A party that only computes needs no dataset.
 		const brings = traitsOf(spec).bringsRecords?.(this.self) ?? true;
 		const dataset = brings ? this.#dataset({ spec }) : undefined;
 		return {

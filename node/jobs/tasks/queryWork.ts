@@ -14,7 +14,7 @@ import {
 } from "../../../src/techniques/queries/release.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 
-/** The data set asked, as far as the work needs it. */
+/** The public facts about the queried dataset. */
 export interface QueriedData {
 	readonly description: DatasetSchema;
 	readonly columns: readonly string[];
@@ -25,7 +25,7 @@ export type Question =
 	| { readonly kind: "query"; readonly spec: QuerySpec }
 	| { readonly kind: "release"; readonly spec: QueryRelease };
 
-/** What the answer will cost: public, worked out before a record is read. */
+/** The cost of an answer. It is public, and computed before any record is read. */
 export interface QuestionCost {
 	readonly mechanism: string;
 	readonly event: PrivacyEvent;
@@ -35,8 +35,8 @@ export interface QuestionCost {
 export type QuestionAnswer = QueryAnswer | readonly ReleasedAnswer[];
 
 /**
- * Plans the answer, and asks it of no records at all, so that a column that does not exist is told
- * before anything is charged.
+ * Plans a query and runs it on an empty dataset, so that an unknown column is reported before anything is
+ * charged.
  * @throws AlthingError `query.*`, `privacy.*`
  */
 export function costOfQuestion(data: QueriedData, question: Question): QuestionCost {
@@ -58,10 +58,13 @@ export function costOfQuestion(data: QueriedData, question: Question): QuestionC
 	return { mechanism, event, totalVariationDistance };
 }
 
-/** What a question is answered from: the exact sums of a query, or all records. */
+/** The input to a query: its exact sums, or all records. */
 export type Asked = { readonly sums: Float64Array } | { readonly dataset: CodedRecords };
 
-/** Charged before this is called. @throws AlthingError `query.*` */
+/**
+ * Answers a query. The budget must be charged first.
+ * @throws AlthingError `query.*`
+ */
 export function answerQuestion(
 	{ description }: QueriedData,
 	question: Question,

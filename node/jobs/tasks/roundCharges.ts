@@ -17,19 +17,19 @@ import type { LocalStates, SettledRound } from "./localStates.ts";
 
 /** A contribution that was computed and may be released. */
 export interface Contribution {
-	/** How far the noise drawn is from its exact law. */
+	/** The total variation distance between the sampled noise and its ideal distribution. */
 	readonly samplerDistance: number;
-	/** Of noise that it was computed with; 0 where there is one. */
+	/** The noise level used; 0 if there is only one. */
 	readonly level?: number | undefined;
-	/** Correlated noise: names of the participations that it shows. */
+	/** Correlated noise: the names of the participations that it reveals. */
 	readonly participations?: readonly string[] | undefined;
-	/** What the site keeps for itself if the contribution is summed. */
+	/** The private state to commit if the contribution is summed. */
 	readonly own?: Uint8Array | undefined;
 }
 
 interface HeldContribution extends Contribution {
 	readonly chargeId: string;
-	/** Of its participations, those that this contribution's own charge pays for; the same for every attempt. */
+	/** The participations that this contribution's charge pays for. They are the same for every attempt. */
 	pays?: readonly string[];
 }
 
@@ -57,7 +57,7 @@ export class RoundCharges {
 		this.#options = options;
 	}
 
-	/** The round's contribution has been computed: {@link charge} pays for it. */
+	/** Holds a computed contribution until {@link charge} pays for it. */
 	hold({ jobId }: ChargedJob, round: number, contribution: Contribution): void {
 		const chargeId = `${jobId}/${round}/${toHex(randomBytes(8))}`;
 		const { samplerDistance, level, participations, own } = contribution;
@@ -88,7 +88,7 @@ export class RoundCharges {
 		} catch (error) {
 			throw withPeoplesRound(error, round);
 		}
-		// A private step of an own part of a vertical job is one draw of noise, even if its round is void.
+		// A DP-SGD step on a vertical job's local model is one noise draw, even if its round is void.
 		const standing = traitsOf(spec).siteState === "standing";
 		if (own !== undefined) await this.#options.siteStates.propose(jobId, round, attempt, own, standing);
 		contribution.pays = pays;
@@ -108,7 +108,10 @@ export class RoundCharges {
 		}
 	}
 
-	/** Names of the job's participations that are charged already: read from the ledger after a start. */
+	/**
+	 * Returns the names of the participations that are already charged. After a restart they come from the
+	 * ledger.
+	 */
 	#paidFor({ jobId, plan, submitter }: ChargedJob): Set<string> {
 		const { ledger } = this.#options.budgets;
 		const paid =
@@ -139,9 +142,9 @@ export class RoundCharges {
 	}
 
 	/**
-	 * The round is decided: the site's own state is settled, and if its part was released, the charges for it become
-	 * final. Nothing is refunded.
-	 * @returns the charges that became final now
+	 * Settles the local state of a decided round, and finalizes its charges if this node's input was released.
+	 * Refunds nothing.
+	 * @returns the charges that became final
 	 */
 	async finalise(jobId: string, decided: SettledRound): Promise<readonly ChargeView[]> {
 		const { budgets } = this.#options;
@@ -154,13 +157,13 @@ export class RoundCharges {
 		return released;
 	}
 
-	/** How often a round was charged for: the number of the next attempt at it. */
+	/** Returns the next attempt number for a round's charges. */
 	attempts(jobId: string, round: number): number {
 		const charged = this.#options.budgets.ledger.chargesOf(jobId, round);
 		return 1 + Math.max(-1, ...charged.flatMap(({ liveAttempts }) => liveAttempts));
 	}
 
-	/** Charges of a round that are final. */
+	/** Returns a round's final charges. */
 	finalCharges(jobId: string, round: number): readonly ChargeView[] {
 		return this.#options.budgets.ledger.chargesOf(jobId, round).filter(({ state }) => state === "released");
 	}
@@ -170,7 +173,7 @@ export class RoundCharges {
 	}
 }
 
-/** The ledger counts rounds from 0, as its records do; whoever reads why a site is left out counts from 1. */
+/** Renumbers the round in a ledger error. The ledger counts from 0, but messages count from 1. */
 function withPeoplesRound(error: unknown, round: number): unknown {
 	if (!(error instanceof AlthingError)) return error;
 	const message = error.message.replace(`round ${round} of`, `round ${round + 1} of`);

@@ -12,27 +12,27 @@ import type { KeyTasks } from "./keyTasks.ts";
 import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "./queryWork.ts";
 
 export type WorkerTask =
-	/** Sizes a job's noise, which can take seconds. */
+	/** Calibrates a job's noise, which can take seconds. */
 	| { readonly kind: "plan"; readonly spec: ResolvedSpecification; readonly participation: Participation }
-	/** What the job takes under each protocol that it may have, and which one is the quickest. */
+	/** Estimates the job's cost under each protocol, or picks the fastest. */
 	| { readonly kind: "compareProtocols"; readonly job: OpenJob; readonly circumstances: Circumstances }
 	| { readonly kind: "quickestProtocol"; readonly job: OpenJob; readonly circumstances: Circumstances }
-	/** What the job's technique does at a site, by name (src/jobs/technique.ts). */
+	/** Runs one of the technique's local tasks by name (src/jobs/technique.ts). */
 	| { readonly kind: "site"; readonly job: LocalJob; readonly name: string; readonly task: unknown }
 	| { readonly kind: "aggregate"; readonly piece: VectorPiece }
 	| { readonly kind: "account"; readonly question: TightQuery }
-	/** One of keyTasks.ts, with what it is given. */
+	/** Runs one of keyTasks.ts with its arguments. */
 	| { readonly kind: "keys"; readonly name: keyof KeyTasks; readonly given: readonly unknown[] }
-	/** Model files, evaluation and predictions, which need an engine too. */
+	/** Runs a model on features, which needs a training engine. */
 	| {
 			readonly kind: "predict";
 			readonly spec: ResolvedJobSpec;
 			readonly parameters: Float32Array;
 			readonly features: Float32Array;
 	  }
-	/** Files, card and predictions of a stored model for tables. */
+	/** Exports, describes or runs a stored tree model. */
 	| { readonly kind: "trees"; readonly task: TreeTask }
-	/** A question to this organization's own records: what it costs, then its answer. */
+	/** A local query: first its cost, then its answer. */
 	| { readonly kind: "costOfQuestion"; readonly data: QueriedData; readonly question: Question }
 	| {
 			readonly kind: "answerQuestion";
@@ -57,8 +57,8 @@ export type WorkerResult =
 	| { readonly kind: "done" };
 
 /**
- * A worker's answer of the kind that was asked for.
- * @throws AlthingError `workers.protocol` for another kind: a defect, never a peer's doing
+ * Narrows a worker's result to the expected kind.
+ * @throws AlthingError `workers.protocol` for another kind, which is a bug and never a peer's fault
  */
 export function answerOf<Kind extends WorkerResult["kind"]>(
 	result: WorkerResult,

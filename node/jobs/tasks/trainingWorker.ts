@@ -16,7 +16,7 @@ import { isTreeJob } from "../../../src/techniques/trees/job/treeKinds.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
 
-/** Jobs this worker has taken up. */
+/** The cached state of this worker's jobs. */
 const sites = new JobCache(WARM_BYTES);
 const workerTasks = new Map<Technique, Promise<WorkerTasks>>();
 type WorkerTasks = Readonly<

@@ -36,22 +36,25 @@ import {
 import { MpcWork, ownShares } from "./mpcWork.ts";
 import type { ComputingSetting } from "./partyWorker.ts";
 
-/** What a technique decides of such a run. */
+/** The technique-specific part of a run. */
 export interface Computation {
-	/** By place: those that compute first. */
+	/** The parties in index order, computing parties first. */
 	readonly parties: readonly PeerId[];
-	/** Who learns the result. */
+	/** The parties that learn the result. */
 	readonly recipients: readonly PeerId[];
 	readonly setting: ComputingSetting;
-	/** What people read. @param learned by stage */
+	/**
+	 * Builds the readable result.
+	 * @param learned the revealed output of each stage
+	 */
 	result(learned: readonly Uint8Array[]): object;
-	/** Of a stage, for auditors. */
+	/** Describes a stage's session for auditors. */
 	session(stage: number): { readonly type: string; readonly parameters: object };
 }
 
 /**
- * @param name of the kind of run
- * @param computationOf throws AlthingError where a participant is missing
+ * @param name the name of the run kind
+ * @param computationOf throws AlthingError if a required participant is missing
  */
 export function computationRuns(
 	name: string,
@@ -126,7 +129,7 @@ class MpcRun extends ChannelRun {
 		return this.#machine.round;
 	}
 
-	/** All are needed: nobody holds another's shares. */
+	/** Every participant is needed, because none holds another's shares. */
 	outOfReach(): string | undefined {
 		if (this.#machine.done) return undefined;
 		const { participants } = this.job;
@@ -139,7 +142,7 @@ class MpcRun extends ChannelRun {
 		return { step: "computation", awaited: this.#machine.missing };
 	}
 
-	/** The result, once all that it takes has been opened to this organization. */
+	/** Returns the result once all stages have been revealed to this organization. */
 	override view(): RunView {
 		const { learned } = this.#machine;
 		if (learned.size < this.job.plan.rounds) return {};
@@ -165,7 +168,7 @@ class MpcRun extends ChannelRun {
 			case "opened":
 				return;
 			case "done":
-				// Whoever still asks is answered from what is at hand.
+				// Later requests are answered from stored results.
 				await this.#work.forget(this.job.jobId);
 				await this.node.onEvent({ kind: "done" });
 				return;

@@ -21,10 +21,10 @@ import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import type { ProvenRound, Recovered, RunSurroundings } from "../run.ts";
 import type { ComputingSetting, PartyAnswer, PartyTask } from "./partyWorker.ts";
 
-/** What this party shares in a stage: one draw of noise and one charge, however many attempts there are at it. */
+/** This party's inputs to a stage. Noise is drawn and charged once, however many attempts the stage takes. */
 interface Shared {
 	readonly inputs: SiteInputs;
-	/** Of the ledger's; undefined where nothing was to be paid. */
+	/** The ledger's attempt number; undefined if there was no charge. */
 	readonly attempt: number | undefined;
 }
 
@@ -35,12 +35,15 @@ interface Computation {
 	latest?: Uint8Array;
 }
 
-/** A thread of its own for a computation: it holds the vectors. */
+/** Creates the dedicated thread that holds a computation's shares. */
 export function partyThread(): WorkerPool<PartyTask, PartyAnswer> {
 	return createWorkerPool({ script: new URL("./partyWorker.ts", import.meta.url), threads: 1 });
 }
 
-/** This organization's shares, by their hash. @throws AlthingError `mpc.lost_state` */
+/**
+ * Loads this organization's shares by hash.
+ * @throws AlthingError `mpc.lost_state`
+ */
 export async function ownShares(
 	hash: Uint8Array,
 	{ blobs }: Pick<RunSurroundings, "blobs">,
@@ -63,7 +66,7 @@ export class MpcWork {
 		this.#atSite = site.tasks<MpcWorkerTasks>();
 	}
 
-	/** @param load bytes that the protocol has stored, by hash */
+	/** @param load reads a blob that the protocol stored, by hash */
 	async execute(
 		job: ChargedJob,
 		setting: ComputingSetting,
@@ -95,14 +98,14 @@ export class MpcWork {
 				);
 			case "disclose":
 			case "open": {
-				// Who does not compute has nothing of the stage.
+				// A non-computing party has no state for the stage.
 				const state = setting.party < setting.parties ? await load(task.state) : undefined;
 				return (await run({ ...task, state } as never)) as MpcTaskResult;
 			}
 		}
 	}
 
-	/** Inputs are paid for, durably, before anything that depends on them is said. */
+	/** Charges for the inputs, durably, before any message that depends on them is sent. */
 	async #spoken(
 		job: ChargedJob,
 		stage: number,
@@ -141,7 +144,7 @@ export class MpcWork {
 		return { inputs: read, attempt };
 	}
 
-	/** The stage is complete: what paid for this party's part is final. */
+	/** Finalizes this party's charges for a completed stage. */
 	settle(
 		jobId: string,
 		{ stage: round, attempt = 0 }: Pick<StoredStage, "stage" | "attempt">,
@@ -156,7 +159,7 @@ export class MpcWork {
 		});
 	}
 
-	/** Brings the ledger in line with the stages that the job's journal proves complete, after a restart. */
+	/** Reconciles the ledger with the stages that the journal proves complete, after a restart. */
 	async recover(jobId: string, records: readonly Uint8Array[]): Promise<Recovered> {
 		const charges: ChargeView[] = [];
 		const rounds: ProvenRound[] = [];
@@ -169,7 +172,7 @@ export class MpcWork {
 		return { charges, rounds };
 	}
 
-	/** Ends the thread with all that it holds. */
+	/** Stops the thread and discards its state. */
 	async forget(jobId: string): Promise<void> {
 		const computation = this.#computations.get(jobId);
 		this.#computations.delete(jobId);

@@ -10,26 +10,26 @@ import type { SharedRounds } from "../../../../src/techniques/training/plan/shar
 import { SHARED_RULES } from "../../../../src/techniques/training/robustness/shares/allRules.ts";
 import { serveTasks } from "../../../workers/serveTasks.ts";
 
-/** Names the computation, since a thread that crashed is followed by one that knows nothing. */
+/** Describes the computation. Every task carries it, because a crashed thread's replacement has no state. */
 export type PartySetting = ComputingSetting | RuleSetting;
-/** Of a job that is one computation. */
+/** The setting of a job that is a single computation. */
 export type ComputingSetting = ProgramSetting | EncryptedSetting;
 
-/** Of a job that is a program. */
+/** The setting of an MPC program. */
 export interface ProgramSetting {
 	readonly spec: ResolvedMpcJob;
-	/** Those that compute. */
+	/** The number of computing parties. */
 	readonly parties: number;
 	readonly participants: number;
-	/** Place among the participants: the parties are first. */
+	/** This node's index among the participants. Computing parties come first. */
 	readonly party: number;
 	readonly threshold: number;
 }
 
-/** Of a training whose sites share their updates. */
+/** The setting of training under MPC. */
 export interface RuleSetting {
 	readonly onShares: SharedRounds;
-	/** Place in the round. */
+	/** This node's index in the round. */
 	readonly party: number;
 }
 
@@ -40,7 +40,9 @@ export type PartyTask = { readonly setting: PartySetting } & (
 			readonly session: Uint8Array;
 			readonly state: Uint8Array | undefined;
 	  }
-	/** @property session that it is of: the stage may have begun again while its inputs were on their way */
+	/**
+	 * @property session the attempt that the messages belong to; the stage may have restarted in the meantime
+	 */
 	| { readonly kind: "hear"; readonly session: Uint8Array; readonly received: readonly Uint8Array[] }
 	| {
 			readonly kind: "share";
@@ -57,12 +59,15 @@ export type PartyTask = { readonly setting: PartySetting } & (
 );
 
 export type PartyAnswer =
-	/** @property isPreprocessing the host has not been given its inputs in this attempt */
+	/** @property isPreprocessing whether the host has not received its inputs in this attempt yet */
 	| (Turn & { readonly isPreprocessing?: boolean })
 	| { readonly kind: "disclosed"; readonly messages: readonly Uint8Array[] }
 	| { readonly kind: "opened"; readonly result: Uint8Array };
 
-/** By place, and by what is computed: a training draws who computes anew in each round, and is still asked about the one before. */
+/**
+ * Hosts by party index and circuits. Training redraws the computing parties each round, but still gets
+ * requests about the previous one.
+ */
 const hosts = new Map<string, ComputingHost>();
 
 async function hostOf(setting: PartySetting): Promise<ComputingHost> {
@@ -71,12 +76,12 @@ async function hostOf(setting: PartySetting): Promise<ComputingHost> {
 		return new PartyHost(SHARED_RULES[rule].circuits(shape), setting.party, threshold, shape.sites);
 	}
 	if ("threshold" in setting && setting.spec.technique === "secure_mpc") return partyHost(setting);
-	// With a library that no other computation loads.
+	// Loaded lazily, because no other computation needs its library.
 	const { encryptingHost } = await import("../../../../src/techniques/homomorphic/host.ts");
 	return encryptingHost(setting);
 }
 
-/** That began last. */
+/** The session of the latest attempt. */
 let present = new Uint8Array();
 /** Whether the host has been given its inputs in that attempt. */
 let hasInputs = false;

@@ -1,4 +1,4 @@
-/** Programs of several parties as runs: on shares, as garbled circuits, or under encryption. */
+/** Runs an MPC program under secret sharing, garbled circuits or homomorphic encryption. */
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { placesOf, resultOf } from "../../../../src/techniques/mpc/plan.ts";
 import { sizedJob } from "../../../../src/techniques/mpc/recordCaps.ts";

@@ -27,10 +27,10 @@ import {
 } from "../run.ts";
 import { CommonKeys, type Comparison } from "./commonKeys.ts";
 
-/** Before a job's id: channel of the comparison, and kind of its journal's records. */
+/** The prefix of the alignment's channel and journal records. */
 export const ALIGNMENT = { name: "alignment" };
 
-/** The same runs, of jobs whose technique asks for it on aligned records. */
+/** Wraps a run kind so that records are aligned first, if the job's technique requires it. */
 export function aligned(kind: RunKind, site: LocalWork): RunKind {
 	return {
 		...kind,
@@ -43,7 +43,9 @@ export function aligned(kind: RunKind, site: LocalWork): RunKind {
 	};
 }
 
-/** Warns if an MPC program takes fewer records than the organizations have in common. Only those with records know that number. */
+/**
+ * Warns if an MPC program uses only a sample of the intersection. Only parties with records know its size.
+ */
 function sampled({ spec }: StartedJob, matches = 0): AnswerWarning | false {
 	if (!traitsOf(spec).samplesAligned) return false;
 	const { records = matches } = spec.data as { readonly records?: number };
@@ -55,12 +57,12 @@ function sampled({ spec }: StartedJob, matches = 0): AnswerWarning | false {
 	);
 }
 
-/** This organization's records by their keys, until their order is on the disk. */
+/** Maps this organization's keys to its records until the aligned order is stored. */
 class AlignedRecords {
 	readonly #job: StartedJob;
 	readonly #site: LocalWork;
 	readonly #alignment: Alignment;
-	/** Once: the order of the hashes is drawn, and records are found by it. */
+	/** Computed once, because the hashes are shuffled and records are looked up by that order. */
 	#records: Promise<KeyRecords> | undefined;
 
 	constructor(job: StartedJob, site: LocalWork, alignment: Alignment) {
@@ -110,7 +112,7 @@ class AlignedRun implements Run {
 	readonly #node: RunSurroundings;
 	readonly #site: LocalWork;
 	readonly #kind: RunKind;
-	/** None where release 0.1 began the job: all had the same keys, and took the order of these. */
+	/** Absent for a job started by release 0.1, where all parties had the same keys and sorted by them. */
 	#comparison: CommonKeys | undefined;
 	#run: Run | undefined;
 	#isStopped = false;
@@ -141,7 +143,7 @@ class AlignedRun implements Run {
 		if (this.#job.isOfOldRelease && this.#run.round < this.#job.plan.rounds) await this.#orderByKey();
 	}
 
-	/** A job that is over needs no records, which may be gone. */
+	/** Orders the records by key. Not called for a finished job, whose records may have been removed. */
 	async #orderByKey(): Promise<void> {
 		const { jobId } = this.#job;
 		const { siteStates } = this.#site;
@@ -160,7 +162,7 @@ class AlignedRun implements Run {
 				"job.invalid",
 				`Record alignment supports 2 to ${MAX_COMPARED} organizations, but this job has ${brings.length}.`,
 			);
-		// Whoever asks has most of the work.
+		// The submitter goes first, because the first party does most of the work.
 		const parties = [...brings].sort((a, b) => Number(b === submitter) - Number(a === submitter));
 		const name = channelOf(ALIGNMENT, jobId);
 		const records = new AlignedRecords(this.#job, this.#site, alignment);
@@ -196,7 +198,7 @@ class AlignedRun implements Run {
 	receive(from: PeerId, packet: Packet, channel: string): boolean {
 		if (channel === channelOf(ALIGNMENT, this.#job.jobId))
 			return this.#comparison?.receive(from, packet) ?? true;
-		// Others may be further: a run that begins asks everybody what they want.
+		// Others may be ahead. Dropping their message is safe, because a starting run asks all peers to resend.
 		return this.#run?.receive(from, packet, channel) ?? true;
 	}
 
@@ -258,7 +260,7 @@ class AlignedRun implements Run {
 		else if (this.#run === undefined) await this.#begin();
 	}
 
-	/** The order is on the disk. */
+	/** Starts the wrapped run once the order is stored. */
 	async #begin(): Promise<void> {
 		const { log, onEvent, onFailed } = this.#node;
 		const { matches, unreadable } = this.#comparison?.learned ?? {};

@@ -24,22 +24,27 @@ import type { RoundUsage } from "../roundMeter.ts";
 import { type RunSurroundings, type StartedJob, storedFor } from "../run.ts";
 
 export interface Comparison {
-	/** Of its channel, and kind of its journal's records. */
+	/** The network channel, and the kind of the journal records. */
 	readonly name: string;
-	/** In an order that is the same for all; the first finds what is common, and always learns it. */
+	/**
+	 * The parties, in the same order at every node. The first computes the intersection and always learns it.
+	 */
 	readonly parties: readonly PeerId[];
 	readonly recipients: readonly PeerId[];
-	/** Organizations that have to have a key for it to be common; all where absent. */
+	/** The number of organizations that must hold a key. Defaults to all. */
 	readonly atLeast?: number | undefined;
-	/** With fewer common keys it ends. */
+	/** The protocol fails if the intersection is smaller than this. */
 	readonly fewest: number;
-	/** No organization has more. */
+	/** The maximum number of records per organization. */
 	readonly maximumRecords: number;
-	/** A lower limit for the lists of the recipients. */
+	/** A tighter limit on the recipients' lists. */
 	readonly maximumKeysQueried?: number | undefined;
-	/** Hashes of own keys, 32 bytes each, in an order that tells nothing. */
+	/** Returns the 32-byte hashes of this organization's keys, in an order that reveals nothing. */
 	hash(): Promise<Uint8Array>;
-	/** Puts what is common on the disk. @param common for `tagsFor` */
+	/**
+	 * Stores the intersection.
+	 * @param common as `tagsFor` expects it
+	 */
 	list(common: Uint8Array): Promise<Learned>;
 	onOutput(output: ManyOutput): void | Promise<void>;
 }
@@ -54,7 +59,7 @@ export class CommonKeys {
 	readonly #channel: JobChannel<ManyMessage, ManyTask, ManyTaskResult, ManyOutput, PersistedStep>;
 
 	/**
-	 * @param promises the journal's records of it, in order
+	 * @param promises the protocol's write-ahead records, in order
 	 * @throws AlthingError `psi.bad_record`, `psi.lost_result`
 	 */
 	static async open(
@@ -120,7 +125,7 @@ export class CommonKeys {
 		});
 	}
 
-	/** This organization has what it is to learn. */
+	/** Whether this organization has its output. */
 	get done(): boolean {
 		return this.#machine.done;
 	}
@@ -134,7 +139,7 @@ export class CommonKeys {
 	}
 
 	/**
-	 * @returns false when the job has no room for it now
+	 * @returns false if the job's inbox is full
 	 * @throws AlthingError `psi.malformed`
 	 */
 	receive(from: PeerId, packet: Packet): boolean {
@@ -145,12 +150,12 @@ export class CommonKeys {
 		this.#channel.connectivity(peer, connected);
 	}
 
-	/** Since it was last asked for. */
+	/** Returns the usage since the last call. */
 	usage(): RoundUsage {
 		return this.#channel.usage();
 	}
 
-	/** Resolves when all that it promised is written. */
+	/** Resolves when all write-ahead records are durable. */
 	async stop(): Promise<void> {
 		await this.#channel.stop();
 		await this.meter.stop();

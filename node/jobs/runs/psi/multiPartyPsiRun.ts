@@ -45,7 +45,8 @@ export function multiPartyPsiRuns(site: LocalWork): RunKind {
 }
 
 /**
- * In the order of their places: whoever asks has most of the work, if it is to learn the result.
+ * Returns the parties in index order. If the submitter is a recipient, it goes first and does most of the
+ * work.
  * @throws AlthingError `job.missing_participant`, `job.invalid`
  */
 function comparedIn({ spec, participants, submitter }: StartedJob): {
@@ -74,13 +75,13 @@ class PsiOfManyRun extends ChannelRun {
 	readonly #keys: PsiKeys;
 	readonly #parties: readonly PeerId[];
 	readonly #setting: KeySetting;
-	/** Of all organizations that are compared; absent where all are needed. */
+	/** The number of organizations that must hold a key; undefined if all must. */
 	readonly #atLeast: number | undefined;
 	#comparison!: CommonKeys;
 	#hashes: Promise<Uint8Array> | undefined;
-	/** Its end is on record. */
+	/** Whether the journal already recorded completion at startup. */
 	#wasDone = false;
-	/** It was interrupted under another normalization. */
+	/** Whether the job was interrupted under a different key normalization. */
 	#isOutdated = false;
 
 	static async open(
@@ -143,7 +144,7 @@ class PsiOfManyRun extends ChannelRun {
 		return this.#comparison.done ? 1 : 0;
 	}
 
-	/** All are needed. */
+	/** Every party is needed. */
 	outOfReach(): string | undefined {
 		const all = this.#parties.length;
 		const connected = connectedAmong(this.#parties, this.node);
@@ -159,7 +160,7 @@ class PsiOfManyRun extends ChannelRun {
 		return this.#comparison.meter.agree();
 	}
 
-	/** For this organization alone: how much is common, and where the list is. */
+	/** The local result: the size of the intersection and the path of its file. */
 	override view(): RunView {
 		const { learned, meter } = this.#comparison;
 		return { ...meter.view(), ...(learned && { answer: { ...learned, file: this.#setting.path } }) };
@@ -170,7 +171,7 @@ class PsiOfManyRun extends ChannelRun {
 		await this.#keys.close(this.job.jobId);
 	}
 
-	/** Once: the order of the keys is drawn, and records are found by it. */
+	/** Computed once, because the keys are shuffled and records are looked up by that order. */
 	#hash(): Promise<Uint8Array> {
 		const hash = async () => {
 			const { keys } = await this.#keys.hash(this.job, this.#setting);
@@ -186,9 +187,10 @@ class PsiOfManyRun extends ChannelRun {
 
 	async #list(common: Uint8Array, site: LocalWork): Promise<Learned> {
 		const places = await site.onKeys(this.job, "commonPlaces", common, await this.#hash());
-		// Only then: otherwise a failure would answer a modified submitter that lists keys it has guessed.
+		// Check only in this case. Otherwise a failure would leak an answer to a malicious submitter that lists
+		// guessed keys.
 		if (this.#isOutdated && this.#atLeast === undefined) requireAllFound(common, new PlaceBits(places).count);
-		// Others still find theirs among them, where each finds its own.
+		// With a threshold, the hashes are still needed while the other parties look up their keys.
 		if (this.#atLeast === undefined) this.#hashes = undefined;
 		return (await this.#keys.learn(this.job, this.#setting, places)).learned;
 	}
@@ -202,7 +204,7 @@ class PsiOfManyRun extends ChannelRun {
 		await this.node.onEvent({ kind: "done" });
 	}
 
-	/** What everybody may know of it: that it took place. */
+	/** Reports the public outcome: only that the PSI took place. */
 	async #onCompared(): Promise<void> {
 		const { protocol } = this.job.spec as PsiJob;
 		await this.node.onEvent(comparedBy(this.job, this.#parties, protocol, this.#comparison.usage(), []));

@@ -26,7 +26,7 @@ import { syncDirectory } from "../../../store/directorySync.ts";
 
 const list = bytes(16);
 const listedSchema = z.strictObject({
-	/** Names the list. */
+	/** Identifies the list. */
 	list,
 	/** Absent from a list that an earlier release made. */
 	normalization: z.int().optional(),
@@ -35,31 +35,31 @@ const listedSchema = z.strictObject({
 	records: z.int().min(0),
 	unreadable: z.int().min(0),
 	ambiguous: z.int().min(0).optional(),
-	/** Of the ledger's: the charge for the noise between the keys; absent where nothing was to be paid. */
+	/** The ledger's attempt number for the noise keys; absent if there was no charge. */
 	attempt: z.int().min(0).optional(),
 });
-/** A list of own keys that is whole. */
+/** A complete list of this organization's keys. */
 export type ListedHere = Omit<z.infer<typeof listedSchema>, "list" | "normalization">;
 
-/** `list`: the one that the blind was drawn for. */
+/** `list` identifies the list that the blinding secret was drawn for. */
 const secretsSchema = z.strictObject({
 	list,
 	id: bytes(32),
 	nonce: bytes(16),
 	blind: bytes(32),
-	/** What the other organization has committed to. */
+	/** The other organization's commitment. */
 	theirs: z.strictObject({ key: bytes(32), root: bytes(32), chunks: z.int().min(1) }).optional(),
 });
 
-/** Lists of an exchange, in chunks of keys, with the bytes of a chunk. */
+/** The chunked lists of an exchange, each with its chunk size in bytes. */
 const LISTS = {
 	/** Tags of the other organization's keys. */
 	others: CHUNK_KEYS * TAG_BYTES,
-	/** Tags of own keys. */
+	/** Tags of this organization's keys. */
 	own: CHUNK_KEYS * TAG_BYTES,
-	/** Own keys as the other organization sees them, where both commit to theirs. */
+	/** In the committed variant: this organization's blinded keys. */
 	shown: CHUNK_KEYS * POINT_BYTES,
-	/** What it gets back then, with the proof at the end. */
+	/** In the committed variant: the answers to the other party, each followed by its proof. */
 	answers: CHUNK_KEYS * POINT_BYTES + EQUAL_LOGARITHMS_PROOF_BYTES,
 } as const;
 type Lists = Readonly<Record<keyof typeof LISTS, ChunkFile>>;
@@ -73,14 +73,14 @@ export class PsiFiles {
 	readonly #directory: string;
 	#list: Uint8Array = randomBytes(16);
 	#exchange: Promise<Exchange> | undefined;
-	/** Over own keys as the other organization sees them, where both commit to theirs. */
+	/** In the committed variant: the Merkle tree over this organization's blinded keys. */
 	tree: MerkleTree | undefined;
 
 	constructor(directory: string) {
 		this.#directory = directory;
 	}
 
-	/** Of the key list. */
+	/** The directory of the key list. */
 	get keys(): string {
 		return join(this.#directory, "keys");
 	}
@@ -91,13 +91,16 @@ export class PsiFiles {
 		return { others, own, sorted, chunkKeys: CHUNK_KEYS, directory } as TagFiles;
 	}
 
-	/** Whether the list on the disk was made by another normalization than the one that peers use. */
+	/** Whether the stored list uses a different key normalization than the current one. */
 	async isOutdated(): Promise<boolean> {
 		const found = await readState(this.#listState, listedSchema);
 		return found !== undefined && found.normalization !== NORMALIZATION_VERSION;
 	}
 
-	/** What a crash has left, if own keys and the secret go together and the keys were normalized as they are today. */
+	/**
+	 * Returns the exchange that a crash interrupted, if its secret matches the key list and the normalization
+	 * is current.
+	 */
 	async interrupted(): Promise<{ listed: ListedHere; exchange: InterruptedExchange } | undefined> {
 		const found = await readState(this.#listState, listedSchema);
 		const kept = await readState(this.#exchangeState, secretsSchema);
@@ -115,7 +118,7 @@ export class PsiFiles {
 		return { listed, exchange: { id, nonce, blind, theirs, keys, attempt, ...chunks } };
 	}
 
-	/** A new list of own keys is made. No blind that was drawn before is used for it. */
+	/** Creates a new key list. No earlier blinding secret is reused for it. */
 	async list(make: () => Promise<ListedHere>): Promise<ListedHere> {
 		const list = randomBytes(16);
 		this.#list = list;
@@ -127,7 +130,7 @@ export class PsiFiles {
 		return listed;
 	}
 
-	/** A new exchange; of the one before nothing is left. */
+	/** Starts a new exchange and deletes the previous one. */
 	async open(secrets: ExchangeSecrets): Promise<void> {
 		const before = this.#exchange;
 		const list = this.#list;
@@ -142,18 +145,21 @@ export class PsiFiles {
 		await this.#exchange;
 	}
 
-	/** What the other organization commits to stays the same after a crash. */
+	/** Stores the other organization's commitment, so that it cannot change after a crash. */
 	async trust(theirs: Commitment): Promise<void> {
 		const { secrets } = await this.exchange;
 		await writeWhole(this.#exchangeState, encodeCanonical({ list: this.#list, ...secrets, theirs } as never));
 	}
 
-	/** The one that is under way. */
+	/** The current exchange. */
 	get exchange(): Promise<Exchange> {
 		return this.#exchange as Promise<Exchange>;
 	}
 
-	/** A chunk of tags that go back to the other organization. @param inOrder in the one that tells nothing */
+	/**
+	 * Reads a chunk of the tags that are returned to the other organization.
+	 * @param inOrder whether to use sorted order, which hides the keys' positions
+	 */
 	async returned(chunk: number, inOrder: boolean): Promise<Uint8Array> {
 		const { others } = (await this.exchange).lists;
 		return present(
@@ -201,7 +207,7 @@ async function closed(exchange: Promise<Exchange> | undefined): Promise<void> {
 	await Promise.all((lists ?? []).map((list) => list.close()));
 }
 
-/** @returns undefined where there is none that can be read: all begins anew */
+/** @returns undefined if the state is missing or unreadable, so that the exchange restarts */
 async function readState<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
 	try {
 		return schema.parse(decodeCanonical(await readFile(path)));
@@ -210,7 +216,7 @@ async function readState<T>(path: string, schema: z.ZodType<T>): Promise<T | und
 	}
 }
 
-/** Whole and durable, or not at all; for the owner of the node's files alone. */
+/** Writes a file atomically and durably, readable only by its owner. */
 async function writeWhole(path: string, content: Uint8Array): Promise<void> {
 	const file = await open(`${path}.part`, "w", 0o600);
 	try {
@@ -222,7 +228,7 @@ async function writeWhole(path: string, content: Uint8Array): Promise<void> {
 	await putInPlace(`${path}.part`, path);
 }
 
-/** A file that is durable takes the place of another one, durably. */
+/** Durably renames a synced file over another. */
 export async function putInPlace(written: string, path: string): Promise<void> {
 	await rename(written, path);
 	await syncDirectory(dirname(path));

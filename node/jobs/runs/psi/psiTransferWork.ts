@@ -20,13 +20,13 @@ import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import type { PsiFiles } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 
-/** Keys whose hashes are read at a time. */
+/** The number of key hashes read per batch. */
 const READ_AT_ONCE = 65_536;
 
 export class PsiTransferWork {
 	readonly #keys: PsiKeys;
 	readonly #atSite: WorkerTasks<TransferWorkerTasks>;
-	/** By what the job has on the disk: it goes with that. */
+	/** Keyed by the job's files, so that an exchange is released with them. */
 	readonly #exchanges = new WeakMap<PsiFiles, Promise<TransferExchange>>();
 	readonly #listIds = new WeakMap<TransferExchange, string>();
 

@@ -15,7 +15,7 @@ import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { type PsiFiles, present } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 
-/** A task of organizations that commit to their keys. */
+/** A task of the committed variant. */
 type Committed<Kind extends PsiTask["kind"]> = Extract<PsiTask, { kind: Kind }> & {
 	readonly theirs: Commitment;
 };
@@ -47,7 +47,8 @@ export class PsiWork {
 			case "blind": {
 				const { chunk, blind } = task;
 				const { tree } = files;
-				// The blind is on the disk before anything leaves under it, or a crash would lose an answered exchange.
+				// The blinding secret must be durable before it is used. Otherwise a crash could lose an exchange
+				// that was answered.
 				const { shown } = (await files.exchange).lists;
 				if (tree === undefined)
 					return { kind: "blinded", points: await this.#keys.blinded(job, files, chunk, blind) };
@@ -55,7 +56,7 @@ export class PsiWork {
 			}
 			case "blindAgain": {
 				const { chunk, blind, points, theirs, length } = task;
-				// Of this exchange, even if another one begins meanwhile.
+				// Keep using this exchange, even if another starts in the meantime.
 				const exchange = await files.exchange;
 				await setting.count({ id: listIdOf(blind), ...length });
 				if (theirs !== undefined) return this.#answer(job, exchange, { ...task, theirs });
@@ -88,7 +89,9 @@ export class PsiWork {
 		}
 	}
 
-	/** Blinds the whole list before anything of it is shown; what a crash has left of it is not blinded again. */
+	/**
+	 * Blinds and commits to the whole list before revealing any of it. Chunks that survived a crash are reused.
+	 */
 	async #commit(job: ChargedJob, files: PsiFiles, blind: Uint8Array): Promise<PsiTaskResult> {
 		const { shown } = (await files.exchange).lists;
 		const chunks = await this.#keys.chunksOf(job.jobId);
@@ -112,7 +115,7 @@ export class PsiWork {
 		return { kind: "tags", tags: elements, proof };
 	}
 
-	/** Tags of own keys, if they were multiplied by the one secret. */
+	/** Verifies that the peer used its committed secret, and returns the tags of this organization's keys. */
 	async #confirmed(
 		job: ChargedJob,
 		{ other: prover }: PsiSetting,
@@ -125,7 +128,10 @@ export class PsiWork {
 	}
 }
 
-/** An answered chunk that a power loss took would be answered again, for other keys and without being counted. */
+/**
+ * Syncs each answer. One lost to a power failure could be requested again with other keys, without being
+ * counted.
+ */
 async function writeDurably(list: ChunkFile, chunk: number, content: Uint8Array): Promise<void> {
 	await list.write(chunk, content);
 	await list.sync();

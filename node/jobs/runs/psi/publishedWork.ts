@@ -24,20 +24,20 @@ import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { type PsiFiles, present } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 
-/** Of the list: the owner has its points, who asks their tags. */
+/** Chunk sizes of the published list. The owner stores points, and the querier stores tags. */
 const OWN_CHUNK_BYTES = CHUNK_KEYS * POINT_BYTES;
 const ASKED_CHUNK_BYTES = CHUNK_KEYS * TAG_BYTES;
 
 const bytes32 = z.custom<Uint8Array>((value) => value instanceof Uint8Array && value.length === 32);
 const editionSchema = z.strictObject({
-	/** Names the encoded list: another one after every change. */
+	/** Identifies the encoded list, and changes whenever it does. */
 	id: bytes32,
-	/** Of the owner alone. */
+	/** Known only to the owner. */
 	secret: bytes32.optional(),
 	keys: z.int(),
-	/** Of the data set that the owner made it from. */
+	/** When the owner registered the source dataset. */
 	registeredAt: z.string().optional(),
-	/** The version of the rules that the owner normalized its keys by; absent for the first. */
+	/** The version of the owner's key normalization; absent for the first version. */
 	normalization: z.int().optional(),
 });
 type Edition = z.infer<typeof editionSchema>;
@@ -47,9 +47,9 @@ export class PublishedWork {
 	readonly #keys: PsiKeys;
 	readonly #atSite: WorkerTasks<PsiWorkerTasks>;
 	readonly #editions: Collection<Edition>;
-	/** That a job has begun with, by what it has on the disk: another job may have to do with a newer one. */
+	/** The edition that each job started with. Another job may be using a newer one. */
 	readonly #inUse = new WeakMap<PsiFiles, Edition>();
-	/** By list: jobs look one after another for the edition that there is, so that two do not make one each. */
+	/** Serializes edition lookups per list, so that two jobs do not each create one. */
 	readonly #found = new Map<string, Promise<Edition>>();
 
 	constructor(site: LocalWork, keys: PsiKeys) {
@@ -116,7 +116,7 @@ export class PublishedWork {
 			case "open":
 				await files.open(task.secrets);
 				return { kind: "opened" };
-			// Nobody is told anything by these keys, so there is nothing to be bound to.
+			// The querier's keys reveal nothing to the owner, so no real commitment is needed.
 			case "commit":
 				return { kind: "committed", key: randomBytes(32), root: randomBytes(32) };
 			case "trust": {
@@ -156,7 +156,7 @@ export class PublishedWork {
 		return this.#inUse.get(files) as Edition;
 	}
 
-	/** After whatever other jobs are doing with the same list. */
+	/** Runs a lookup after other jobs' lookups on the same list. */
 	#inTurn(job: ChargedJob, find: () => Promise<Edition>): Promise<Edition> {
 		const before = this.#found.get(nameOf(job));
 		const found = (before ?? Promise.resolve()).then(find, find);
@@ -164,7 +164,7 @@ export class PublishedWork {
 		return found;
 	}
 
-	/** The encoded list, if it is whole, and the data set is still the one that it was made from. */
+	/** Returns the encoded list if it is complete and its dataset is unchanged. */
 	async #ownEdition(job: ChargedJob): Promise<Edition | undefined> {
 		const edition = await this.#editions.get(nameOf(job));
 		if (edition === undefined || edition.registeredAt !== this.#site.registeredAt(job)) return undefined;
@@ -194,7 +194,7 @@ export class PublishedWork {
 		return edition;
 	}
 
-	/** At who asks: nothing is left of an edition that the owner has no more. */
+	/** At the querier: deletes a cached edition that the owner has replaced. */
 	async #renewed(job: ChargedJob, edition: Edition): Promise<Edition> {
 		const known = await this.#editions.get(nameOf(job));
 		if (known !== undefined && equalBytes(known.id, edition.id)) return known;
@@ -219,7 +219,7 @@ function nameOf({ spec }: ChargedJob): string {
 	return toHex(publishedContext(spec as PsiJob));
 }
 
-/** Numbers of the chunks that are whole; the file is there afterwards. */
+/** Returns the numbers of the complete chunks. Creates the file if it is missing. */
 async function chunksIn(path: string, chunkBytes: number): Promise<readonly number[]> {
 	await mkdir(dirname(path), { recursive: true, mode: 0o700 });
 	const list = await ChunkFile.open(path, chunkBytes);

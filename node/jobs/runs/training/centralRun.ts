@@ -36,7 +36,7 @@ export function centralRuns(site: LocalWork): RunKind {
 	};
 }
 
-/** A crash may have come between a round's record and what follows from it. */
+/** Settles the recorded rounds, because a crash may have come between a round's record and its effects. */
 async function recover(jobId: string, records: readonly Uint8Array[], site: LocalWork): Promise<Recovered> {
 	const rounds = records.map(decodeReleased).map(({ round, attempt, metrics }) => {
 		return { round, attempt, metrics, survivors: [site.self] };
@@ -53,12 +53,14 @@ class AloneRun implements Run {
 	readonly #site: LocalWork;
 	readonly #meter: RoundMeter;
 	#last: Released | undefined;
-	/** The model and its optimizer, after the last round. */
+	/** The model and optimizer state after the last round. */
 	#state: Uint8Array;
 	#stopping = false;
 	#training: Promise<void> = Promise.resolve();
 
-	/** @throws AlthingError `training.lost_state` when the disk has lost the model: nobody else has it */
+	/**
+	 * @throws AlthingError `training.lost_state` if the model is missing on disk, since no other node has it
+	 */
 	static async open(
 		job: StartedJob<SumPlan>,
 		node: RunSurroundings,
@@ -106,7 +108,7 @@ class AloneRun implements Run {
 		this.#training = this.#train().catch((error: unknown) => this.#failed(error));
 	}
 
-	/** Nobody else speaks in this job. */
+	/** This job has no peers. */
 	receive(): boolean {
 		return true;
 	}
@@ -142,7 +144,7 @@ class AloneRun implements Run {
 		const state = this.#state;
 		const task = { kind: "contribute", generation: 0, round, state } as const;
 		const contribution = await this.#work.execute(this.#job, progress, task);
-		// One that a crash ended released nothing: the round that is settled takes its charge back.
+		// An attempt that a crash interrupted released nothing, so settling the round refunds it.
 		const attempt = this.#site.charges.attempts(jobId, round);
 		await this.#site.charges.charge(this.#job, round, attempt);
 		const { vector } = contribution as Extract<typeof contribution, { kind: "contribution" }>;
@@ -176,7 +178,7 @@ class AloneRun implements Run {
 		});
 	}
 
-	/** What a budget or a data set stands in the way of can be taken up again; what the job does by itself cannot. */
+	/** Budget and dataset errors leave the job resumable. Errors caused by the job itself end it. */
 	async #failed(error: unknown): Promise<void> {
 		const { onEvent, onFailed, onFatal } = this.#node;
 		if (!(error instanceof AlthingError)) return onFatal(error);

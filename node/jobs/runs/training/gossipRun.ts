@@ -43,7 +43,7 @@ export function gossipRuns(site: LocalWork): RunKind {
 		name: NAME,
 		open: (job, node) => GossipRun.open(job as StartedJob<GossipPlan>, node, work),
 		recover: (jobId, records) => work.recover(jobId, records),
-		// Its rounds leave nothing in memory.
+		// Gossip rounds keep nothing in memory.
 		forget: () => {},
 	};
 }
@@ -103,7 +103,7 @@ class GossipRun extends ChannelRun<GossipPlan> {
 			execute: (task) => work.execute(job, task),
 			onOutput: (output) => this.#onOutput(output),
 			onFatal: (error) => {
-				// Nothing of others depends on a node's own model.
+				// No other node depends on this node's model, so only the job fails.
 				if (error instanceof AlthingError && error.code === "gossip.mixing_failed") node.onFailed(error);
 				else node.onFatal(error);
 			},
@@ -155,7 +155,7 @@ class GossipRun extends ChannelRun<GossipPlan> {
 		}
 	}
 
-	/** An exchange is over: its state is this node's own model, which nobody else has. */
+	/** Reports a completed exchange. Its state is this node's own model, which no other node has. */
 	async #onRound({
 		round,
 		mixed,
@@ -175,7 +175,7 @@ class GossipRun extends ChannelRun<GossipPlan> {
 				invited: [self.peer, ...this.#neighbours.map(({ peer }) => peer)],
 				survivors: [self.peer, ...mixed],
 				metrics,
-				// The figures are of this site's own records, without noise: they stay out of the model's card.
+				// The metrics come from local records without noise, so they stay out of the model card.
 				commonMetrics: {},
 				stateHash,
 				resultHash: stateHash,

@@ -44,15 +44,15 @@ export class GossipWork {
 		}
 	}
 
-	/** The model of a round has left, or is promised to; what paid for it is final. */
+	/** Finalizes the charges of a round whose model was sent, or is journaled to be sent. */
 	released(jobId: string, round: number): Promise<readonly ChargeView[]> {
 		const survivors = [this.#site.self];
 		return this.#site.charges.settle(jobId, { round, outcome: "released", attempt: 0, survivors });
 	}
 
 	/**
-	 * Brings the ledger in line with the models that the job's journal promises, after a restart.
-	 * @returns every charge that pays for one of them
+	 * Reconciles the ledger with the models that the journal records as released, after a restart.
+	 * @returns every charge for those models
 	 */
 	async recover(jobId: string, records: readonly Uint8Array[]): Promise<Recovered> {
 		const charges: ChargeView[] = [];

@@ -68,11 +68,11 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 		RoundOutput,
 		PersistedStep
 	>;
-	/** Organizations that broke the protocol, as far as this node has seen. */
+	/** The organizations that this node has seen violate the protocol. */
 	readonly #faulty = new Set<string>();
-	/** By stage of the round that is under way: who waits for what it opens. */
+	/** The pending outputs of the current round, by stage. */
 	readonly #waiting = new Map<number, PromiseWithResolvers<Uint8Array>>();
-	/** By those who are gone: how the job goes on without them; undefined where too few are left. */
+	/** The job's plan for each count of departed participants; undefined if too few remain. */
 	readonly #plans = new Map<string, SharedPlan | undefined>();
 
 	/** @throws AlthingError `mpc.bad_record`, `mpc.lost_state` */
@@ -138,7 +138,7 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 		const { last } = this.#machine;
 		const { onEvent } = this.node;
 		if (last !== undefined) {
-			// A crash may have come between a round and the model's record: recording again changes nothing.
+			// A crash may have come between a round and its model record. Recording is idempotent.
 			await onEvent({ kind: "restored", model: modelAfter(last, this.job.jobId) });
 			await onEvent({ kind: "continues" });
 		}
@@ -196,7 +196,7 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 		};
 	}
 
-	/** What a computation of the present round opens, once it has. */
+	/** Resolves with the revealed output of a stage of the current round. */
 	#openedIn(stage: number): Promise<Uint8Array> {
 		const known = this.#machine.opened.get(stage);
 		if (known !== undefined) return Promise.resolve(known);
@@ -276,7 +276,7 @@ function begunAgain(): AlthingError {
 	return new AlthingError("mpc.interrupted", "the round has restarted");
 }
 
-/** For whoever follows the job. */
+/** Returns the event for a failed attempt at a round. */
 function failedEvent(
 	charter: Charter,
 	{ round, gone }: Extract<RoundOutput, { kind: "failed" }>,

@@ -20,11 +20,13 @@ import type { PartyAnswer, PartyTask } from "../mpc/partyWorker.ts";
 import type { ProvenRound, Recovered } from "../run.ts";
 import { type Progress, TrainingWork } from "./trainingWork.ts";
 
-/** This site's part in a round: trained and paid for once, however many attempts there are at its computations. */
+/**
+ * This node's contribution to a round. It is trained and charged once, however many attempts the round takes.
+ */
 interface Contribution {
 	readonly vector: Uint32Array;
 	readonly publicPart: Uint8Array;
-	/** Of the ledger's. */
+	/** The ledger's attempt number. */
 	readonly attempt: number;
 }
 
@@ -33,21 +35,21 @@ interface Training {
 	readonly contributions: Map<number, Promise<Contribution>>;
 }
 
-/** What a round's computations have opened: a later one waits for what its inputs follow from. */
+/** The revealed outputs of a round's stages. Later stages derive their inputs from them. */
 interface OpenedStages {
-	/** Rejected where the round begins again. */
+	/** Rejects if the round restarts. */
 	stage(stage: number): Promise<Uint8Array>;
 }
 
 export interface SharedProgress extends Progress {
 	readonly opened: OpenedStages;
-	/** Bytes that the protocol has stored, by hash. */
+	/** Reads a blob that the protocol stored, by hash. */
 	load(hash: Uint8Array): Promise<Uint8Array>;
 }
 
 type SharedJob = ChargedJob & {
 	readonly plan: SharedPlan;
-	/** As it was planned at first: what a site contributes does not change when others are gone. */
+	/** The original plan. A participant's contribution does not change when others leave. */
 	readonly whole: SharedPlan;
 };
 
@@ -86,7 +88,7 @@ export class SharedTrainingWork {
 		switch (task.kind) {
 			case "begin": {
 				const { kind, stage, session } = task;
-				// The circuits of a round keep nothing for each other.
+				// A round's circuits share no state.
 				return this.#spoken(job, progress, of, stage, await run({ kind, stage, session } as never), run);
 			}
 			case "turn": {
@@ -95,7 +97,7 @@ export class SharedTrainingWork {
 			}
 			case "disclose":
 			case "open": {
-				// Who does not compute has nothing of the stage.
+				// A non-computing party has no state for the stage.
 				const state =
 					of.place < job.plan.onShares.shape.parties ? await progress.load(task.state) : undefined;
 				return (await run({ ...task, state } as never)) as MpcTaskResult;
@@ -103,7 +105,7 @@ export class SharedTrainingWork {
 		}
 	}
 
-	/** The site's part is paid for, durably, before anything that depends on it is said. */
+	/** Charges for the contribution, durably, before any message that depends on it is sent. */
 	async #spoken(
 		job: SharedJob,
 		progress: SharedProgress,
@@ -169,7 +171,7 @@ export class SharedTrainingWork {
 		return this.#training.personalize(job, progress, async () => progress.state);
 	}
 
-	/** Brings the ledger in line with the rounds that the job's journal proves, after a restart. */
+	/** Reconciles the ledger with the rounds that the journal proves, after a restart. */
 	async recover(jobId: string, records: readonly Uint8Array[]): Promise<Recovered> {
 		const rounds: ProvenRound[] = [];
 		const survivors: PeerId[] = [this.#site.self];
@@ -181,7 +183,7 @@ export class SharedTrainingWork {
 		return { rounds, charges: last === undefined ? [] : this.#site.charges.finalCharges(jobId, last.round) };
 	}
 
-	/** Ends the thread with all that it holds. */
+	/** Stops the thread and discards its state. */
 	async stop(jobId: string): Promise<void> {
 		const training = this.#trainings.get(jobId);
 		this.#trainings.delete(jobId);

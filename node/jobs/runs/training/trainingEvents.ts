@@ -4,8 +4,8 @@ import type { TrainingOutput } from "../../../../protocols/training/index.ts";
 import { type JobEventData, organizationOf } from "../jobEvents.ts";
 
 /**
- * @param rounds of training; the one after them is the final evaluation
- * @returns undefined where the round or a change of the job's state says it already.
+ * @param rounds the number of training rounds; the round after them is the final evaluation
+ * @returns undefined if a round event or a state change already reports the output
  */
 export function trainingEvent(
 	charter: Charter,
@@ -26,7 +26,7 @@ export function trainingEvent(
 		}
 		case "stage": {
 			const { round, attempt, stage } = output;
-			// Programs count the rounds in these events.
+			// Clients count rounds from these events, so the final evaluation has none.
 			if (round >= rounds) return undefined;
 			return { type: "job.stage", data: { message: `${named(round)}: ${stage}`, round, attempt, stage } };
 		}

@@ -14,9 +14,9 @@ import type { Generation, RunSurroundings, StartedJob } from "../run.ts";
 /** A global state of at least this size is kept on disk only, and read for each use. */
 const MIN_STORED_BYTES = 4 * 2 ** 20;
 
-/** Rounds after which the coordinator's role moves on. */
+/** The number of rounds after which the coordinator rotates. */
 const ROUNDS_PER_EPOCH = 10;
-/** In buffered rounds a coordinator can prefer some of those that are ready: it moves on after each. */
+/** A buffered round's coordinator can favor some ready participants, so it rotates after every round. */
 const BUFFERED_ROUNDS_PER_EPOCH = 1;
 
 /** Returns the protocol's parameters for one generation of participants. */
@@ -66,7 +66,7 @@ export function machineOf(
 		contributionTimeoutMs: contributionMsOf(spec.aggregation),
 		seed,
 		initialState: isStored(initialState, plan) ? storedState(initialState, plan) : initialState,
-		// What a job found out is asked for at any time.
+		// A state that holds a job's answer stays in memory, because it can be requested at any time.
 		...(plan.answer === undefined ? { leastStoredBytes: MIN_STORED_BYTES } : {}),
 		hasNoise: traitsOf(spec).promise !== undefined,
 		promises: records,

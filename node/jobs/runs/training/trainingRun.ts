@@ -69,7 +69,7 @@ class TrainingRun implements Run {
 	readonly #work: TrainingWork;
 	readonly #machine: TrainingJob;
 	readonly #stopping = new AbortController();
-	/** Large states on their way to those who lack them, by hash. */
+	/** The large states being sent to lagging peers, by hash. */
 	readonly #leaving = new Map<string, Promise<Uint8Array>>();
 	readonly #channel: JobChannel<
 		TrainingMessage,
@@ -80,8 +80,8 @@ class TrainingRun implements Run {
 	>;
 
 	/**
-	 * @throws AlthingError when the journal's records do not go together;
-	 *   `job.invalid` for a job whose screening would tell its updates
+	 * @throws AlthingError if the journal's records are inconsistent; `job.invalid` if the job's input
+	 *   validation would reveal its updates
 	 */
 	static async open(
 		job: StartedJob<SumPlan>,
@@ -90,11 +90,11 @@ class TrainingRun implements Run {
 	): Promise<TrainingRun> {
 		const { plan, jobId, seed, startingParameters } = job;
 		const initialState = plan.initialState(jobId, seed, startingParameters);
-		// A copy of this run's own, as large as the model.
+		// This run owns this copy, which is as large as the model.
 		if (startingParameters !== undefined) releaseMemory(float32AsBytes(startingParameters));
 		const stored = new Map(await storedFor(blobsNeeded(job.records), node));
 		const run = new TrainingRun(job, node, work, initialState, stored);
-		// The machine has taken up what it needs.
+		// The machine has kept what it needs.
 		stored.clear();
 		await run.#keepInitial(initialState);
 		return run;
@@ -113,7 +113,8 @@ class TrainingRun implements Run {
 		this.#node = node;
 		this.#work = work;
 		this.#machine = machineOf(job, node, initialState, blobs);
-		// A job of an older version that would go on telling its updates ends here; one that has ended is still served.
+		// An unfinished job from an older version must not keep revealing updates. A finished one is still
+		// served.
 		if (this.round < job.plan.rounds) traitsOf(job.spec).requireSafe?.(job.participants.length);
 		this.#channel = this.#open();
 	}
@@ -211,11 +212,14 @@ class TrainingRun implements Run {
 	async stop(): Promise<void> {
 		this.#stopping.abort(new AlthingError("job.stopped", "the job has stopped on this node"));
 		await this.#channel.stop();
-		// The next run makes it again; but a first round that came to nothing left it as its result.
+		// The next run can recompute the initial state, unless a void first round made it that round's result.
 		if (this.#machine.lastRound !== undefined || !this.#machine.isDecided(0)) await this.#forgetInitial();
 	}
 
-	/** A large first state is read from the disk like those that rounds persist. Jobs that begin alike share one. */
+	/**
+	 * Stores a large initial state on disk, like later states. Jobs with identical initial states share one
+	 * copy.
+	 */
 	async #keepInitial(state: Uint8Array): Promise<void> {
 		if (!isStored(state, this.#started.plan)) return;
 		if (this.#machine.lastRound === undefined) {
@@ -245,7 +249,7 @@ class TrainingRun implements Run {
 		);
 	}
 
-	/** Whoever asks for a large state gets it from the disk, where it is read once for all that ask meanwhile. */
+	/** Sends a large state from disk. Concurrent requests share one read. */
 	async #give({ to, content, state }: Extract<TrainingOutput, { kind: "state_wanted" }>): Promise<void> {
 		const hash = toHex(state.hash);
 		const reading = this.#leaving.get(hash) ?? this.#read(state).then(({ state: bytes }) => bytes);
@@ -267,7 +271,7 @@ class TrainingRun implements Run {
 			PersistedStep<ByteParts>
 		>(this.#machine, this.#node, {
 			name: channelOf({ name: NAME }, this.#started.jobId),
-			// A leader that sends a large model must be heard meanwhile.
+			// A coordinator's messages must get through while it sends a large model.
 			anyOrder: true,
 			encode: encodeTrainingMessage,
 			decode: decodeTrainingMessage,
@@ -306,8 +310,10 @@ class TrainingRun implements Run {
 		return this.#generations[generation] as Generation<SumPlan>;
 	}
 
-	/** The job as the participants of one generation run it. */
-	/** The participation holds the size that the plan has room for, which each contribution is checked against. */
+	/**
+	 * Returns the job as one generation runs it. Each contribution is checked against the planned size in
+	 * `participation`.
+	 */
 	#jobOf(generation: number): ChargedJob & Pick<StartedJob, "participation" | "isOfOldRelease"> {
 		const { jobId, spec, submitter, isOfOldRelease } = this.#started;
 		const { plan, participation } = this.#plannedFor(generation);
@@ -324,7 +330,7 @@ class TrainingRun implements Run {
 				return;
 			case "retry": {
 				const { round, attempt, reason } = output;
-				// One attempt may end by a dropout; two in a row are worth a look.
+				// One failed attempt can be a dropout. Two in a row are reported as a reason to wait.
 				const again = { reason: `attempt ${attempt + 1} at round ${round + 1} ended: ${reason}` };
 				await onEvent({ kind: "retry", ...(attempt > 0 ? again : {}) });
 				return;
@@ -364,7 +370,7 @@ class TrainingRun implements Run {
 		}
 	}
 
-	/** A crash may have come between a certificate and the model's record: recording again changes nothing. */
+	/** A crash may have come between a certificate and its model record. Recording is idempotent. */
 	async #restored(lastRound: RoundResult): Promise<void> {
 		const { onEvent } = this.#node;
 		await onEvent({ kind: "restored", model: modelAfter(lastRound) });
@@ -410,7 +416,7 @@ class TrainingRun implements Run {
 				},
 			},
 		});
-		// Where it is still the model, the model's record has it by now.
+		// If the initial state is still the model, the model record holds it by this point.
 		if (content.round > 0 || this.#machine.done) await this.#forgetInitial();
 	}
 }

@@ -23,43 +23,43 @@ import { answerOf } from "../../tasks/trainingTasks.ts";
 import type { Recovered } from "../run.ts";
 import { UnsentUpdates } from "./unsentUpdates.ts";
 
-/** Work on so few vectors and masks, each so short, takes less of the event loop than handing it to a thread does. */
+/** Tasks within these sizes run on the event loop, which costs less than handing them to a thread. */
 const SHORT = { vectors: 16, values: 4096, hashedBytes: 2 ** 16 };
 
-/** Buffered rounds: trained, but not in a round yet. */
+/** Buffered rounds: an update that is trained but not yet part of a round. */
 interface PreparedContribution {
 	readonly version: number;
 	readonly vector: Uint32Array;
 	readonly samplerDistance: number;
 }
 
-/** A task with the common state that it starts from. */
+/** A task with the global state that it starts from. */
 export type WithState<Task> = Task extends { readonly state: JobState }
 	? Omit<Task, "state"> & {
 			readonly state: Uint8Array;
-			/** Nobody else has these bytes: they are moved to where they are worked on. */
+			/** Whether the task owns these bytes, so that they can be transferred to a worker. */
 			readonly ownsState?: boolean;
 		}
 	: Task;
 type Worked<Kind extends TrainingTask["kind"]> = WithState<Extract<TrainingTask, { kind: Kind }>>;
 
-/** How far the job is. */
+/** The job's position. */
 export interface Progress {
-	/** The last one that is certified. */
+	/** The last certified round. */
 	readonly lastRound: SettledRound | undefined;
-	/** Where a round begins before the one before it is certified: what it takes that to have been. */
+	/** The previous round as this node computed it, if the current round starts before that is certified. */
 	readonly previousRound?: SettledRound | undefined;
 }
 
 export class TrainingWork {
 	readonly #site: LocalWork;
 	readonly #atSite: WorkerTasks<Required<SumTasks>>;
-	/** By job with buffered rounds: what is ready for a round to take, without its noise. */
+	/** Buffered rounds: each job's prepared update, without noise. */
 	readonly #prepared = new Map<string, PreparedContribution>();
-	/** By job with correlated noise. */
+	/** Each job's history of correlated noise. */
 	readonly #histories = new Map<string, CorrelationHistory>();
 	readonly #unsent: UnsentUpdates;
-	/** Momentum of this site's updates, kept from round to round as what it did not send is. */
+	/** The momentum of this node's updates, carried between rounds like the error feedback. */
 	readonly #momenta: UnsentUpdates;
 
 	constructor(site: LocalWork) {
@@ -70,8 +70,8 @@ export class TrainingWork {
 	}
 
 	/**
-	 * Budget charges and short pieces of sums happen here, everything else on the worker pool.
-	 * @param onAway told when what a contribution is made from is not there now, and is waited for
+	 * Runs budget charges and small aggregation tasks inline, and everything else on the worker pool.
+	 * @param onAway called when the contribution's data source is unavailable and is being waited for
 	 */
 	async execute(
 		job: ChargedJob,
@@ -115,7 +115,7 @@ export class TrainingWork {
 		const history = this.#histories.get(jobId);
 		const unsent = this.#unsent.before(jobId, round, previous);
 		const momentum = this.#momenta.before(jobId, round, previous);
-		// Moved away: should the worker fail, the next round begins another history.
+		// The history is transferred to the worker. If the worker fails, the next round starts a new one.
 		this.#histories.delete(jobId);
 		const result = await this.#atSite(
 			job,
@@ -139,7 +139,7 @@ export class TrainingWork {
 		return { kind: "contribution", vector: result.vector, publicPart: result.publicPart };
 	}
 
-	/** Buffered rounds: trains, and keeps what comes out until a round takes it; in memory alone. */
+	/** Buffered rounds: trains, and keeps the update in memory until a round takes it. */
 	async #prepare(
 		job: ChargedJob,
 		{ version, state, ownsState }: Worked<"prepare">,
@@ -157,7 +157,7 @@ export class TrainingWork {
 		return { kind: "prepared" };
 	}
 
-	/** Buffered rounds: what was prepared, once: it is moved away and gone. */
+	/** Buffered rounds: consumes the prepared update. Each can be used only once. */
 	async #finish(
 		job: ChargedJob,
 		{ round, version, state, ownsState }: Worked<"finish">,
@@ -181,7 +181,7 @@ export class TrainingWork {
 			{ prepared: prepared.vector, staleness: round - version, state },
 			[prepared.vector.buffer as ArrayBuffer, ...bufferOf(state, ownsState)],
 		);
-		// Buffered rounds have one level of noise, and none that is correlated.
+		// Buffered rounds have a single noise level and no correlated noise.
 		this.#site.charges.hold(job, round, {
 			samplerDistance: Math.max(samplerDistance, prepared.samplerDistance),
 		});
@@ -189,13 +189,13 @@ export class TrainingWork {
 	}
 
 	async #apply(job: ChargedJob, task: Worked<"apply">): Promise<TrainingTaskResult> {
-		// Members of a tree of cohorts still pass the sum on.
+		// In a cohort tree, members still have to forward the sum.
 		const isLastUse = traitsOf(job.spec).cohortSize === undefined;
 		const transfer = [...bufferOf(task.state, task.ownsState), ...bufferOf(task.sum, isLastUse)];
 		return { kind: "applied", ...(await this.#atSite(job, "apply", task, transfer)) };
 	}
 
-	/** What the site keeps of the job for itself, all earlier rounds taken into account. */
+	/** Returns this node's private state for the job, after all earlier rounds. */
 	async #own(
 		{ jobId, spec }: ChargedJob,
 		{ lastRound, previousRound }: Progress,
@@ -203,7 +203,7 @@ export class TrainingWork {
 		const { siteState, cohortSize } = traitsOf(spec);
 		if (siteState === "none") return undefined;
 		const { siteStates } = this.#site;
-		// It may be asked for before the round is told of. The result of a tree does not name a cohort's attempt.
+		// This can run before the round is reported. A tree's result does not name the cohort's attempt.
 		if (lastRound !== undefined)
 			await siteStates.settle(
 				jobId,
@@ -213,8 +213,8 @@ export class TrainingWork {
 	}
 
 	/**
-	 * What the job leaves to be done for this site's own model when its rounds are over; nothing where that is done.
-	 * @returns whether anything was done
+	 * Personalizes this organization's model after the last round, unless that is already done.
+	 * @returns whether it did any work
 	 */
 	async personalize(
 		job: ChargedJob,
@@ -232,16 +232,19 @@ export class TrainingWork {
 		return true;
 	}
 
-	/** The round is certified. @param content with the attempt whose session had this site's part */
+	/**
+	 * Settles the charges of a certified round.
+	 * @param content with the attempt that included this node's input
+	 */
 	settle(jobId: string, content: SettledRound): Promise<readonly ChargeView[]> {
 		return this.#site.charges.settle(jobId, content);
 	}
 
 	/**
-	 * Brings the ledger in line with what the job's journal proves, after a restart: a crash may have
-	 * come between a certificate and its consequences.
-	 * @param records of the job's rounds, in order
-	 * @returns with what paid for the last certified round
+	 * Reconciles the ledger with the journal after a restart. A crash may have come between a certificate and
+	 * its effects.
+	 * @param records the job's write-ahead records, in order
+	 * @returns the certified rounds, and the charges of the last one
 	 */
 	async recover(jobId: string, records: readonly Uint8Array[], hasCohorts: boolean): Promise<Recovered> {
 		const rounds: RoundResult[] = [];
@@ -279,7 +282,7 @@ function isShort(piece: VectorPiece): boolean {
 	}
 }
 
-/** To be moved, if it is to be: views of a part stay where they are. */
+/** Returns the buffer to transfer, if any. A view of part of a buffer is never transferred. */
 function bufferOf(values: Uint8Array | Uint32Array, isMoved: boolean | undefined): ArrayBuffer[] {
 	const { buffer, byteLength } = values;
 	return isMoved === true && buffer instanceof ArrayBuffer && buffer.byteLength === byteLength

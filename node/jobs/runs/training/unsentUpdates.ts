@@ -7,9 +7,9 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 
 interface Unsent {
-	/** Of the last round whose sum this site is in. */
+	/** The residual of the last round whose sum included this node. */
 	readonly kept: Float32Array | undefined;
-	/** Of the last contribution, until its round is decided. */
+	/** The residual of the last contribution, until its round is decided. */
 	readonly pending?: { readonly round: number; readonly unsent: Float32Array };
 }
 
@@ -22,7 +22,7 @@ export class UnsentUpdates {
 	}
 
 	/**
-	 * What is to be added to the contribution to `round`.
+	 * Returns the residual to add to the contribution to `round`.
 	 * @param last the round that it starts from
 	 */
 	before(jobId: string, round: number, last: SettledRound | undefined): Float32Array | undefined {
@@ -38,7 +38,7 @@ export class UnsentUpdates {
 		return kept;
 	}
 
-	/** What the contribution to `round` left out, should it come into the sum. */
+	/** Stores the residual of the contribution to `round`. It counts only if that contribution is summed. */
 	after(jobId: string, round: number, unsent: Float32Array): void {
 		this.#jobs.set(jobId, { kept: this.#jobs.get(jobId)?.kept, pending: { round, unsent } });
 	}
