@@ -2,7 +2,7 @@
 type Maybe<T> = T | null | undefined;
 
 export const MISSING = "–";
-/** In place of an epsilon, in the words that the node uses. */
+/** Shown instead of an epsilon. The node uses the same wording. */
 export const EXACT_TEXT = "exact, no differential privacy";
 
 const orMissing =
@@ -22,7 +22,7 @@ export const formatNumber = orMissing((value: number) => {
 	return (Math.abs(value) >= 100 ? whole : significant).format(value);
 });
 
-/** Of a share from 0 to 1: `93.4%`. */
+/** Formats a fraction from 0 to 1: `93.4%`. */
 export const formatPercent = orMissing((share: number) => `${Number((100 * share).toFixed(1))}%`);
 
 /** In decimal units: `1.23 MB`. */
@@ -32,7 +32,7 @@ export const formatBytes = orMissing((bytes: number) => {
 	return `${significant.format(bytes / 1000 ** power)} ${units[power]}`;
 });
 
-/** Of seconds: `250 ms`, `4.2 s`, `3 min`, `5 h`, `12 days`. */
+/** Formats seconds: `250 ms`, `4.2 s`, `3 min`, `5 h`, `12 days`. */
 export const formatDuration = orMissing((seconds: number) => {
 	const size = Math.abs(seconds);
 	if (size < 1) return `${Math.round(1000 * seconds)} ms`;
@@ -49,7 +49,7 @@ export const formatTime = orMissing((at: string | number) => {
 	return Number.isNaN(local.getTime()) ? MISSING : local.toISOString().slice(0, 19).replace("T", " ");
 });
 
-/** `2026-03-01`. A day without a time belongs to no time zone and stays as it is. */
+/** `2026-03-01`. A date without a time has no time zone and is not converted. */
 export const formatDate = orMissing((at: string | number) =>
 	typeof at === "string" && at.length === 10 ? at : formatTime(at).slice(0, 10),
 );
@@ -73,7 +73,7 @@ const STATE_WORDS: Readonly<Record<string, string>> = {
 	pending: "Undecided",
 };
 
-/** A job's state or a member's decision, in the words of the buttons that decide. */
+/** Formats a job's state or a member's decision, matching the Approve and Refuse buttons. */
 export function formatState(state: string): string {
 	return STATE_WORDS[state] ?? formatWords(state);
 }

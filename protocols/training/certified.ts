@@ -18,7 +18,7 @@ import {
 import { resultHash, roundResultSchema } from "./result.ts";
 
 const proofSchema = z.union([
-	/** What was decided next, and the decision. */
+	/** The next round's value and its consensus certificate. */
 	z.strictObject({ next: sumValueSchema, certificate: certificateSchema }),
 	/** Format 1: a vote on the result itself. */
 	z.strictObject({ votes: quorumCertificateSchema }),
@@ -32,7 +32,10 @@ export interface JobName {
 	readonly jobId: string;
 }
 
-/** The question that a round begins with: what became of the last one, and whose contributions are in the next sum. */
+/**
+ * Returns the consensus instance of a round. It decides the previous result and the contributions to the next
+ * sum.
+ */
 export function stepSlot({ federationId, jobId }: JobName, round: number): Slot {
 	return { scope: federationId, subject: "step", instance: `${jobId}/${round}` };
 }
@@ -41,7 +44,7 @@ export function proofOf(next: SumValue, certificate: Certificate): CertifiedResu
 	return { next, certificate };
 }
 
-/** True when a quorum of the job's participants stands behind the result. */
+/** Whether a quorum of the job's participants certifies the result. */
 export function isCertifiedResult(
 	job: JobName & { readonly electorate: Electorate; readonly isQuorum: QuorumRule },
 	{ content, proof }: CertifiedResult,

@@ -11,28 +11,31 @@ import type { TrainingWriteAhead } from "./writeAhead.ts";
 export interface CertifiedRound {
 	readonly content: RoundResult;
 	/**
-	 * The only iteration whose session can have opened this site's contribution. Undefined where the site's cohort has
-	 * no decision on record: any iteration may have been opened.
+	 * The only iteration that can have unmasked this node's contribution. Undefined if its cohort has no
+	 * recorded decision, in which case any iteration may have.
 	 */
 	readonly opened: number | undefined;
-	/** Iterations of which nothing was opened, or ever will be. */
+	/** The iterations of which nothing was, or ever will be, unmasked. */
 	readonly unopened: readonly number[];
 }
 
-/** Takes a job's records in their order; a round is certified by the decision on the one that follows. */
+/** Consumes a job's records in order. A round is certified by the next round's decision. */
 export class CertifiedRounds {
-	/** Results that nothing certifies yet, by hex of their hash. */
+	/** Uncertified results by hash (hex). */
 	readonly #computed = new Map<string, RoundResult>();
-	/** Attempts of a round that format 1 proved dead. */
+	/** The attempts that format 1 proved dead, by round. */
 	readonly #dead = new Map<number, number[]>();
-	/** What is known of the decision on a round. */
+	/** The records of each round's decision. */
 	readonly #decisions = new Map<number, SumRecord[]>();
-	/** The same of the sum of this site's cohort. */
+	/** The records of each decision of this node's cohort. */
 	readonly #cohorts = new Map<number, SumRecord[]>();
 	readonly #hasCohorts: boolean;
 	#last = -1;
 
-	/** @param hasCohorts whether the job sums over a tree: a site that crashed early in a round has no record of that */
+	/**
+	 * @param hasCohorts whether the job uses a cohort tree; a node that crashed early in a round has no record
+	 *   of that
+	 */
 	constructor(hasCohorts = false) {
 		this.#hasCohorts = hasCohorts;
 	}
@@ -78,10 +81,10 @@ export class CertifiedRounds {
 		if (round <= this.#last) return [];
 		this.#last = round;
 		const dead = this.#dead.get(round) ?? [];
-		// Over a tree of cohorts a site contributes to its cohort's sum.
+		// In a cohort tree, a node contributes to its cohort's sum.
 		const cohort = this.#cohorts.get(round) ?? (hasCohorts ? [] : undefined);
 		const own = cohort === undefined ? attempt : decisionIn(cohort)?.value.sum?.iteration;
-		// Format 1 names attempt 0 for a tree: a cohort's own is the one after its dead ones.
+		// Format 1 names attempt 0 for a tree. The cohort's own attempt is the one after its dead ones.
 		const opened = own === undefined ? undefined : Math.max(own, ...dead.map((one) => one + 1));
 		const last = lastIteration(cohort ?? this.#decisions.get(round) ?? []);
 		const later = opened === undefined ? [] : Array.from({ length: last + 1 }, (_, i) => i);
@@ -93,7 +96,7 @@ export class CertifiedRounds {
 	}
 }
 
-/** The last iteration that a sum had, as far as this member knows. */
+/** Returns the last iteration of a sum that this node knows of. */
 function lastIteration(records: readonly SumRecord[]): number {
 	const named = records.flatMap(({ held = 0, kept }) => [
 		held,

@@ -19,27 +19,30 @@ import { type RoundResult, resultHash } from "./result.ts";
 import { decodeWriteAhead, type TrainingWriteAhead } from "./writeAhead.ts";
 
 export interface Checkpoint {
-	/** The round to work on next; equals the job's `rounds` when there is none. */
+	/** The next round to run. Equals the job's `rounds` when none is left. */
 	readonly round: number;
-	/** Of the job's start, whose participants work on it. */
+	/** The generation of participants that runs it. */
 	readonly generation: number;
-	/** The common state (parameters and optimizer) that the round starts from. */
+	/** The global state (parameters and optimizer) that the round starts from. */
 	readonly state: JobState;
 	/** Hash of the last result, or of the job's start. */
 	readonly previous: Uint8Array;
 	readonly last: RoundResult | undefined;
-	/** Whose contributions were in the last sum, and who collected them. */
+	/** The contributors to the last sum, and its coordinator. */
 	readonly survivors: readonly PeerId[];
 	readonly coordinator: PeerId | undefined;
-	/** What the selection of this round's contributors is drawn from. */
+	/** The randomness for selecting this round's contributors. */
 	readonly beacon: Uint8Array;
-	/** What ranks the round's leaders, where the federation's key gave it; else the beacon of the job's start does. */
+	/**
+	 * The seed that ranks the round's leaders, if the federation's key produced it. Otherwise the start's
+	 * beacon does.
+	 */
 	readonly electionSeed: Uint8Array | undefined;
-	/** Participants that do not contribute any more. */
+	/** The participants that may no longer contribute. */
 	readonly excluded: readonly PeerId[];
-	/** Of a job with a selection, or with buffered rounds. */
+	/** The participation history, in jobs with selection or buffered rounds. */
 	readonly history: SelectionHistory | undefined;
-	/** Whose contributions were in the last sum, if that is lost. */
+	/** The contributors to the last sum, if it was lost. */
 	readonly lost: readonly PeerId[] | undefined;
 }
 
@@ -80,7 +83,7 @@ export function checkpointAfter(content: RoundResult, state: JobState): Checkpoi
 	};
 }
 
-/** The losses that survivors reported in their public parts; undefined where a selection does not go by them. */
+/** Returns the losses that survivors published. Undefined if the selection does not use them. */
 export function reportedLosses(
 	selection: TrainingJobOptions["selection"],
 	survivors: readonly PeerId[],
@@ -90,7 +93,7 @@ export function reportedLosses(
 	return new Map(publicParts.map((part, index) => [survivors[index]!, part[0]!]));
 }
 
-/** The history that a released round leaves, as part of its result; nothing where nothing goes by it. */
+/** Returns the `history` field of a released round's result. Empty if the job keeps no history. */
 export function nextHistory(
 	{ history, round: number }: Checkpoint,
 	{ electorate, joined = electorate.members }: Pick<TrainingJobOptions, "electorate" | "joined">,
@@ -102,8 +105,8 @@ export function nextHistory(
 }
 
 /**
- * Whose round is next, as part of a result; nothing as long as it is that of the first participants.
- * @param decided what the decision on the round says of it
+ * Returns the `generation` field of a result. Empty for the first generation.
+ * @param decided the generation that the round's decision names
  */
 export function nextGeneration(
 	{ generation }: Checkpoint,
@@ -113,7 +116,7 @@ export function nextGeneration(
 	return next === 0 ? {} : { generation: next };
 }
 
-/** Who is excluded after a round, as part of its result; nothing as long as nobody is. */
+/** Returns the `excluded` field of a result. Empty if no participant is excluded. */
 export function nextExclusion(
 	{ excluded }: Checkpoint,
 	offenders: readonly PeerId[],
@@ -122,23 +125,23 @@ export function nextExclusion(
 	return all.length === 0 ? {} : { excluded: all };
 }
 
-/** Why a round has no sum that counts. */
+/** Describes why a round is void. */
 export interface Voided {
-	/** Of the decision. */
+	/** The iteration of the decision. */
 	readonly iteration: number;
-	/** Whose round is next, if the decision says so. */
+	/** The generation of the next round, if the decision names one. */
 	readonly generation?: number | undefined;
-	/** Whose contributions were in the sum that is lost, or proven to be bad; without any, a sum lost before stays lost. */
+	/** The contributors to the lost or invalid sum. If absent, an earlier lost sum carries over. */
 	readonly lost?: readonly PeerId[] | undefined;
-	/** Who is excluded for it. */
+	/** The participants to exclude. */
 	readonly offenders?: readonly PeerId[] | undefined;
-	/** Who led when the round was given up: first in line for the next one. */
+	/** The leader when the round was given up, who is first in line for the next. */
 	readonly coordinator?: PeerId | undefined;
 	/** The round's beacon and the key that gave it. Without them the beacon is a hash of the previous result. */
 	readonly drawn?: Required<Pick<RoundResult, "beacon" | "beaconKey">> | undefined;
 }
 
-/** The result of a round without a sum that counts: the model stays as it is. */
+/** Returns the result of a void round, which leaves the model unchanged. */
 export function voidResult(
 	checkpoint: Checkpoint,
 	jobId: string,
@@ -171,23 +174,26 @@ interface SumRecords {
 }
 
 export interface Restored {
-	/** After the last round that the next decision certified, with the proof; absent before any. */
+	/** The checkpoint after the last certified round. Its proof is undefined before the first. */
 	readonly certified: Checkpoint;
 	readonly proof: CertifiedResult["proof"] | undefined;
-	/** The last result that the journal proves, where the state after it is gone: `certified` is an earlier one then. */
+	/** The last proven result, if its state is missing. `certified` is then an earlier checkpoint. */
 	readonly lost: CertifiedResult | undefined;
-	/** What this node works from: one round further, if it had computed the next result already. */
+	/** The checkpoint that this node works from: one round ahead if it had already computed the next result. */
 	readonly head: Checkpoint;
 	readonly sums: Map<number, SumRecords>;
-	/** Rounds of whose sum this node opens nothing more. */
+	/** The rounds for which this node reveals no more shares. */
 	readonly closed: ReadonlySet<number>;
-	/** Rounds before which people agreed to go on. */
+	/** The rounds that the organization consented to after a lost sum. */
 	readonly agreed: ReadonlySet<number>;
-	/** Round that format 1 left unfinished: whose contributions were in its sum is not known here. */
+	/** A round that format 1 left unfinished. The contributors to its sum are unknown. */
 	readonly interrupted: number | undefined;
 }
 
-/** @throws AlthingError `training.bad_record`: going on without a record could contradict it. */
+/**
+ * Rebuilds a job's position from its write-ahead records.
+ * @throws AlthingError `training.bad_record`, because skipping a record could contradict it
+ */
 export function restore(options: TrainingJobOptions): Restored {
 	const promises = options.promises.map(decodeWriteAhead);
 	const sums = sumsIn(promises, options.blobs);
@@ -247,7 +253,7 @@ function sumsIn(
 	return sums;
 }
 
-/** What was decided according to the records of one sum: a cohort's, or the round's. */
+/** Returns the decision in the records of one sum, a cohort's or the round's. */
 export function decisionIn(
 	records: readonly SumRecord[],
 ): { readonly value: SumValue; readonly certificate: Certificate } | undefined {
@@ -264,7 +270,7 @@ export function decisionIn(
 	return undefined;
 }
 
-/** Results that are proven by the journal, in the order of their rounds. */
+/** Returns the results that the journal proves, in round order. */
 function certifiedIn(
 	promises: readonly TrainingWriteAhead[],
 	computed: readonly RoundResult[],
@@ -285,13 +291,13 @@ function certifiedIn(
 	return found.sort((a, b) => a.content.round - b.content.round);
 }
 
-/** The last round that the journal proves to be certified, whether the state after it is here or not. */
+/** Returns the last round that the journal proves certified, even if its state is missing. */
 export function lastCertifiedRound(promises: readonly TrainingWriteAhead[]): number | undefined {
 	const sums = sumsIn(promises, new Map());
 	return certifiedIn(promises, contentsOf(promises), sums).at(-1)?.content.round;
 }
 
-/** Hashes (hex) of what the journal records of a job refer to and still matters: load them before constructing it. */
+/** Returns the hashes (hex) of the blobs to load before constructing a job from these records. */
 export function blobsNeeded(promises: readonly Uint8Array[]): string[] {
 	const needed = new Map<number, string[]>();
 	const need = (round: number, hash: Uint8Array) =>
@@ -303,7 +309,7 @@ export function blobsNeeded(promises: readonly Uint8Array[]): string[] {
 			need(promise.result.content.round + 1, promise.result.content.stateHash);
 		else if (promise.kind === "sum" && promise.secrets !== undefined) need(promise.round, promise.secrets);
 	}
-	// The last result may not be certified yet, nor the one before it at who is a round behind.
+	// The last result may be uncertified, and so may the one before it at a node that is a round behind.
 	const last = Math.max(...needed.keys());
 	return [...new Set([last, last - 1, last - 2].flatMap((round) => needed.get(round) ?? []))];
 }

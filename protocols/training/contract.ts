@@ -15,21 +15,21 @@ import type { JobState, StoredState } from "./jobState.ts";
 import type { TrainingMessage } from "./messages.ts";
 import type { RoundResult } from "./result.ts";
 
-/** Work for the driver's worker pool or its ledger. */
+/** A task for the driver's worker pool or ledger. */
 export type TrainingTask =
-	/** This site's encoded, noised contribution to a round, computed from the common state. */
+	/** Compute this node's encoded, noised contribution from the global state. */
 	| {
 			readonly kind: "contribute";
 			readonly round: number;
-			/** Of the participants whose plan it follows. */
+			/** The generation whose plan applies. */
 			readonly generation: number;
 			readonly state: JobState;
 	  }
-	/** Buffered rounds: trains from a version of the model, the state that this round starts from, and keeps the outcome. */
+	/** Buffered rounds: train from a model version, and keep the update. */
 	| { readonly kind: "prepare"; readonly version: number; readonly state: JobState }
 	/**
-	 * Buffered rounds: what was prepared from the version, weighted for its staleness, held to the bound of the
-	 * round, which starts from the state, encoded and noised; once.
+	 * Buffered rounds: weight the prepared update by staleness, clip it to this round's bound, encode it and
+	 * add noise. Each update is used once.
 	 */
 	| {
 			readonly kind: "finish";
@@ -37,28 +37,28 @@ export type TrainingTask =
 			readonly version: number;
 			readonly state: JobState;
 	  }
-	/** Charge the budget for releasing the round's contribution, durably; an error withdraws this site from the round. */
+	/** Durably charge the budget for the round's contribution. An error withdraws this node from the round. */
 	| {
 			readonly kind: "charge";
 			readonly round: number;
 			readonly generation: number;
 			readonly attempt: number;
 	  }
-	/** The next common state from a verified sum. */
+	/** Compute the next global state from a verified sum. */
 	| ({ readonly kind: "apply"; readonly generation: number; readonly state: JobState } & Omit<
 			ApplyTask,
 			"state"
 	  >)
-	/** The value of the federation's key for a round whose sum is decided: 32 bytes, the same at everybody. */
+	/** Draw a decided round's beacon from the federation's key: 32 bytes, identical at every node. */
 	| { readonly kind: "beacon"; readonly round: number; readonly key: Uint8Array }
 	| { readonly kind: "aggregate"; readonly task: AggregationTask };
 
-/** The answer to a {@link TrainingTask}; a failure is answered with an Error instead. */
+/** The result of a {@link TrainingTask}. A failed task yields an Error instead. */
 export type TrainingTaskResult =
 	| {
 			readonly kind: "contribution";
 			readonly vector: Uint32Array;
-			/** What everybody is to see beside it, where the job asks for that. */
+			/** Data that all participants see beside the masked vector, if the job has any. */
 			readonly publicPart?: Uint8Array | undefined;
 	  }
 	| { readonly kind: "prepared" }
@@ -67,15 +67,15 @@ export type TrainingTaskResult =
 			readonly kind: "applied";
 			readonly state: Uint8Array;
 			readonly metrics: Readonly<Record<string, number>>;
-			/** Places of the survivors that a robust rule left out. */
+			/** The indices of the survivors that a robust aggregation rule left out. */
 			readonly leftOut?: readonly number[];
 	  }
 	| { readonly kind: "drawn"; readonly beacon: Uint8Array }
 	| { readonly kind: "aggregated"; readonly result: AggregationTaskResult };
 
-/** What a job tells its surroundings. */
+/** The outputs of a training job. */
 export type TrainingOutput =
-	/** Who leads the round's decision now: the first in line in iteration 0. */
+	/** The round's current coordinator. Iteration 0 has the first in line. */
 	| {
 			readonly kind: "coordinator";
 			readonly round: number;
@@ -83,7 +83,7 @@ export type TrainingOutput =
 			readonly coordinator: PeerId;
 	  }
 	| { readonly kind: "stage"; readonly round: number; readonly attempt: number; readonly stage: string }
-	/** An iteration came to nothing: the next in line tries again. */
+	/** An iteration failed, and the next coordinator retries. */
 	| {
 			readonly kind: "retry";
 			readonly round: number;
@@ -91,37 +91,43 @@ export type TrainingOutput =
 			readonly reason: string;
 	  }
 	| { readonly kind: "withdrawn"; readonly round: number; readonly code: string; readonly reason: string }
-	/** The job stands still until people agree that it goes on ({@link TrainingJob.agree}). */
+	/** The job is halted until the organization consents ({@link TrainingJob.agree}). */
 	| { readonly kind: "waits"; readonly round: number; readonly reason: string }
 	/** A certified round: a checkpoint. Rounds that others certified while this node was away are skipped. */
 	| {
 			readonly kind: "round";
 			readonly content: RoundResult;
 			readonly resultHash: Uint8Array;
-			/** Of the participants who worked on it. */
+			/** The generation that ran the round. */
 			readonly generation: number;
 			/**
-			 * The only iteration whose session can have opened this site's part. Undefined over a tree of cohorts when
-			 * this site has not seen its cohort's decision: any iteration may have been opened.
+			 * The only iteration that can have unmasked this node's input. Undefined in a cohort tree if this node
+			 * missed its cohort's decision, in which case any iteration may have.
 			 */
 			readonly opened: number | undefined;
-			/** Who was asked to contribute; its survivors, of a buffered round or one that this node was away in. */
+			/**
+			 * The participants asked to contribute. For a buffered round, or one that this node missed, its
+			 * survivors.
+			 */
 			readonly invited: readonly PeerId[];
 	  }
-	/** The state after this certified round is gone from this node's disk: it waits for another participant to give it. */
+	/**
+	 * The state after this certified round is missing on disk. The node waits to fetch it from another
+	 * participant.
+	 */
 	| { readonly kind: "lost"; readonly round: number }
-	/** That state came: the round was told of before. */
+	/** The missing state has arrived. Its round was reported earlier. */
 	| { readonly kind: "recovered"; readonly content: RoundResult }
-	/** Others speak of participants that are not known here: somebody has to be asked who they are. */
+	/** Peers refer to an unknown generation, which the driver should request from `holder`. */
 	| { readonly kind: "generation_wanted"; readonly holder: PeerId }
-	/** A participant lacks a result whose state is on the disk: it is to get both, in a message of kind "state". */
+	/** A participant needs a result whose state is on disk. The driver sends both in a "state" message. */
 	| {
 			readonly kind: "state_wanted";
 			readonly to: PeerId;
 			readonly content: RoundResult;
 			readonly state: StoredState;
 	  }
-	/** Nothing stored under these hashes (hex) is needed any more. */
+	/** The blobs with these hashes (hex) can be deleted. */
 	| { readonly kind: "obsolete"; readonly blobs: readonly string[] }
 	| { readonly kind: "done"; readonly rounds: number };
 
@@ -133,33 +139,36 @@ export type Collector = EffectCollector<
 >;
 export type JobEffects = Effects<TrainingMessage, TrainingTask, TrainingOutput, PersistedStep<ByteParts>>;
 
-/** The participants of one generation of the job's start, and what follows from who they are. */
+/** One generation of participants, and the parameters derived from it. */
 export interface JobParticipants {
-	/** They vote, whoever is in a cohort. */
+	/** The voters: all participants, whether or not they are selected to contribute. */
 	readonly electorate: Electorate;
-	/** In the order in which they joined the job; absent where all of them began it. */
+	/** The participants in order of joining; absent if all of them started the job. */
 	readonly joined?: readonly PeerId[] | undefined;
 	/** Hash of the resolved specification and everything derived from it. */
 	readonly configHash: Uint8Array;
-	/** Who is asked to contribute to a round; everybody where absent. */
+	/** The rule that selects each round's contributors. By default, all contribute. */
 	readonly selection?: SelectionRule | undefined;
-	/** Contributions that a round is for: it goes on with that many; absent to wait for all that are asked. */
+	/** The number of contributions at which a round proceeds. By default it waits for all that were invited. */
 	readonly enoughInputs?: number | undefined;
 	/**
-	 * Bytes of the public part of each contribution: the update of a job in the clear, or what a selection
-	 * by losses reports, of which the first byte is the loss.
+	 * The size of each contribution's public part: the update under plaintext aggregation, or the report for
+	 * selection by loss, whose first byte is the loss.
 	 */
 	readonly publicBytes?: number | undefined;
 	readonly minimumSurvivors: number;
-	/** Coordinates of the aggregated vector, and bits of the ring. */
+	/** The number of coordinates in the aggregated vector. */
 	readonly length: number;
 	readonly modulusBits: ModulusBits;
 	/**
-	 * Where the last round only evaluates the final model: the size of its vector. That round has no public parts, is not
-	 * screened, and takes no stale contribution.
+	 * The vector shape of the last round, if it only evaluates the final model. That round has no public parts,
+	 * no input validation and no stale contributions.
 	 */
 	readonly evaluationRing?: Pick<JobParticipants, "length" | "modulusBits"> | undefined;
-	/** What the inputs of the round that starts from a common state are screened by; absent to screen none. */
+	/**
+	 * Returns the input validation rules for the round that starts from a state. If absent, inputs are not
+	 * validated.
+	 */
 	readonly screening?: ((state: Uint8Array) => ValidationRules) | undefined;
 }
 
@@ -168,31 +177,34 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly federationId: string;
 	readonly charterHash: Uint8Array;
 	readonly jobId: string;
-	/** Further generations that are known already; {@link TrainingJob.admit} adds others. */
+	/** The later generations that are already known. {@link TrainingJob.admit} adds more. */
 	readonly later?: readonly JobParticipants[] | undefined;
-	/** Whether somebody who is no participant here may have become one; nobody where absent. */
+	/** Whether an unknown peer may have become a participant. Defaults to false. */
 	readonly mayHaveJoined?: ((peer: PeerId) => boolean) | undefined;
-	/** Rounds over a tree: largest cohort, and the share of a cohort that may be missing from its sum. */
+	/** Cohort tree: the maximum cohort size, and the fraction of a cohort that may drop out. */
 	readonly tree?: { readonly cohortSize: number; readonly toleratedDropout: number } | undefined;
-	/** Buffered rounds: contributions that a round takes, and rounds that one may have missed while it was made. */
+	/** Buffered rounds: the number of contributions per round, and their maximum staleness in rounds. */
 	readonly buffer?: { readonly capacity: number; readonly maximumStaleness: number } | undefined;
 	readonly rounds: number;
-	/** Rounds after which the coordinator's role moves on. */
+	/** The number of rounds after which the coordinator rotates. */
 	readonly roundsPerEpoch: number;
 	readonly phaseTimeoutMs: number;
-	/** For the contributions of a round, which take as long as training; as for any phase where absent. */
+	/** The timeout for contributions, which includes training. Defaults to the phase timeout. */
 	readonly contributionTimeoutMs?: number | undefined;
-	/** Beacon of the job's start: hash of nonces that the participants committed to before. */
+	/** The beacon of the job's start. */
 	readonly seed: Uint8Array;
 	readonly initialState: JobState;
-	/** States from this size on are not kept in memory once they are persisted; absent to keep all. */
+	/** States of at least this size are dropped from memory once persisted. By default all are kept. */
 	readonly leastStoredBytes?: number | undefined;
 	/**
-	 * Whether contributions carry noise. Without any, a sum that is lost is followed by one over the same sites alone,
-	 * or by people's agreement. True where absent.
+	 * Whether contributions carry noise; true by default. Without noise, a lost sum must be repeated with the
+	 * same participants, unless the organization consents.
 	 */
 	readonly hasNoise?: boolean | undefined;
-	/** Journal records of this job, in order, and what they name by hex hash ({@link blobsNeeded}). */
+	/**
+	 * The job's write-ahead records in order. `blobs` holds what they refer to, by hex hash ({@link
+	 * blobsNeeded}).
+	 */
 	readonly promises: readonly Uint8Array[];
 	readonly blobs: ReadonlyMap<string, Uint8Array>;
 	readonly random: RandomBytes;
@@ -204,6 +216,9 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly beaconKey?: ((members: ReadonlySet<PeerId>) => Uint8Array | undefined) | undefined;
 	/** Whether the job began without a key, and the key is so new that an honest leader may not know it yet. */
 	readonly isKeyNew?: (() => boolean) | undefined;
-	/** How long a decided sum may stay unopened before this participant holds it to be lost; by default a few phases. */
+	/**
+	 * How long a decided sum may stay masked before this participant considers it lost. Defaults to 20 phase
+	 * timeouts, and at least 10 minutes.
+	 */
 	readonly voidAfterMs?: number;
 }

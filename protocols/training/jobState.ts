@@ -7,11 +7,11 @@ import type { ValidationRules } from "../aggregation/configuration/validationRul
 
 export type JobState = Uint8Array | StoredState;
 
-/** Among what was persisted: whoever drives the machine reads it for each use. */
+/** A reference to a persisted state. The driver reads it for each use. */
 export interface StoredState {
 	/** SHA-256 of the bytes. */
 	readonly hash: Uint8Array;
-	/** What the inputs of the round that starts from it are screened by. */
+	/** The input validation rules of the round that starts from this state. */
 	readonly screening: ValidationRules | undefined;
 }
 
@@ -20,8 +20,8 @@ interface Screened {
 }
 
 /**
- * @param options of the participants that work on the round that starts from the state
- * @param hash of the state, where it is known: a large one takes a while
+ * Returns a reference to a state.
+ * @param hash the state's hash if known, since hashing a large state is slow
  */
 export function storedState(
 	state: Uint8Array,

@@ -14,15 +14,15 @@ const round = z.int().min(0).max(1_000_000);
 export const trainingMessageSchema = z.discriminatedUnion("kind", [
 	/** A message of the decision on a round's sum, or of the sum itself. */
 	z.strictObject({ kind: z.literal("sum"), round, message: z.discriminatedUnion("kind", [...sumMessages]) }),
-	/** Where the author stands: the round it works on, and the hash of the result that this starts from. */
+	/** The sender's position: its current round, and the hash of the result that the round starts from. */
 	z.strictObject({
 		kind: z.literal("status"),
 		round,
 		from: hashBytes,
-		/** Whether the receiver is to say where it stands. */
+		/** Whether the receiver should reply with its own position. */
 		asks: z.boolean(),
 	}),
-	/** The last certified result, for somebody who is behind. */
+	/** The last certified result, for a peer that is behind. */
 	z.strictObject({ kind: z.literal("certified"), result: certifiedResultSchema }),
 	/** Asks for the result with this hash and for the state after it. */
 	z.strictObject({ kind: z.literal("state_request"), hash: hashBytes }),
@@ -37,7 +37,7 @@ export function encodeTrainingMessage(message: TrainingMessage): Uint8Array {
 	return encodeCanonical(message as never);
 }
 
-/** @throws AlthingError `training.malformed` when the bytes are no message of this protocol. */
+/** @throws AlthingError `training.malformed` if the bytes are not a message of this protocol */
 export function decodeTrainingMessage(encoded: Uint8Array): TrainingMessage {
 	return decodeMessageOf("training", trainingMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }

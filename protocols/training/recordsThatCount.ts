@@ -3,11 +3,11 @@ import { lastCertifiedRound } from "./checkpoint.ts";
 import { decodeWriteAhead, type TrainingWriteAhead } from "./writeAhead.ts";
 
 /**
- * Leaves out what is older than the last certified round and the one before it. A node takes a job up behind the last
- * certified round, also when it has lost the state after it (`restore`), so it never speaks in an earlier one again.
- * Those two are kept whole: a crash may have left secrets of theirs to be deleted, and charges to be settled.
- * @param records of one job, in order; earlier ones may have been left out
- * @returns those that count, in order: with later ones behind them, a job takes them up as it does all
+ * Drops the records older than the last certified round and the one before it. A node resumes after the last
+ * certified round even if it lost that state (`restore`), so it never acts in an earlier one. Those two
+ * rounds are kept whole, because a crash may have left secrets to delete and charges to settle.
+ * @param records one job's records in order; earlier ones may already have been dropped
+ * @returns the needed records in order; a job restores from them, plus any later ones, as it would from all
  * @throws AlthingError `training.bad_record`
  */
 export function recordsThatCount(records: readonly Uint8Array[]): readonly Uint8Array[] {
@@ -24,7 +24,7 @@ function roundOf(promise: TrainingWriteAhead): number {
 			return promise.content.round;
 		case "certified":
 			return promise.result.content.round;
-		// Format 1: with these it voted in slots that are no more.
+		// Format 1 voted with these in slots that no longer exist.
 		case "ballot":
 		case "term":
 			return Number.NEGATIVE_INFINITY;

@@ -29,10 +29,10 @@ export class RoundRules {
 	readonly #options: TrainingJobOptions;
 	readonly #checkpoint: Checkpoint;
 	readonly #isEvaluation: boolean;
-	/** Whether people agreed to go on after a sum without noise was lost. */
+	/** Whether the organization consented to continue after a sum without noise was lost. */
 	readonly #isAgreed: () => boolean;
 	readonly #leaders: readonly PeerId[];
-	/** Those asked in each iteration, as far as that was worked out. */
+	/** Caches the invited participants by iteration. */
 	readonly #invited: (readonly PeerId[])[] = [];
 
 	/** @param checkpoint what the round starts from */
@@ -68,26 +68,29 @@ export class RoundRules {
 		return this.#isEvaluation ? undefined : screeningFrom(this.#checkpoint.state, this.#options);
 	}
 
-	/** Where screenings tell numbers of every contribution, each one tells others (src/techniques/training/robustness/leakageBound.ts). */
+	/**
+	 * Limits the sessions per round if input validation reveals projections of the inputs, because each session
+	 * reveals new ones (src/techniques/training/robustness/leakageBound.ts).
+	 */
 	get mostSessions(): number | undefined {
 		const rules = this.#screening;
 		return rules !== undefined && revealsProjections(rules) ? MAX_SCREENINGS : undefined;
 	}
 
-	/** Who is asked to contribute in an iteration, sorted. */
+	/** Returns the participants invited to contribute in an iteration, sorted. */
 	invitedTo(iteration: number): readonly PeerId[] {
 		const known = this.#invited[iteration];
 		if (known !== undefined) return known;
 		const required = this.requiredSurvivors;
 		const invited = required ?? this.#selectedFor(iteration);
-		// What people agree to changes it: not to be remembered.
+		// Consent can change the required survivors, so they are not cached.
 		if (required === undefined) this.#invited[iteration] = invited;
 		return invited;
 	}
 
 	/**
-	 * Whose contributions the sum must have, no more and no fewer. After a sum without noise was lost, should anybody
-	 * have it all the same, another set of sites would tell it their difference.
+	 * The exact contributors that the sum must have after a sum without noise was lost. An adversary that knows
+	 * the lost sum could subtract it from a sum over any other set.
 	 */
 	get requiredSurvivors(): readonly PeerId[] | undefined {
 		const { lost, excluded, round } = this.#checkpoint;
@@ -106,20 +109,22 @@ export class RoundRules {
 		const eligible = members.map((peer) => all[joined.indexOf(peer)] as ParticipantRecord);
 		const round = { jobId, round: number, attempt: iteration, members, beacon, history: eligible };
 		const asked = selectParticipants(selection, round);
-		// A set too large for the survivors that are asked of it is no better than the one before.
+		// If the set is too large to secure with the required survivors, keep the previous one.
 		const tooLarge = iteration > 0 && !canBeSecured(this.#options, asked.length);
 		return tooLarge ? this.invitedTo(iteration - 1) : asked;
 	}
 
 	/**
-	 * Who can be said to have been asked: those invited in an iteration. Who was ready in time for a buffered
-	 * round is known of its survivors alone.
+	 * Returns the participants that count as invited in an iteration. In a buffered round, only the survivors
+	 * are known to have been ready.
 	 */
 	askedIn(iteration: number, survivors: readonly PeerId[]): readonly PeerId[] {
 		return this.#options.buffer === undefined ? this.invitedTo(iteration) : survivors;
 	}
 
-	/** Over a tree of cohorts: how its members are dealt, once for the job, and what their sums run under. */
+	/**
+	 * In a cohort tree: the cohort assignment, which is fixed for the job, and the rules of the cohorts' sums.
+	 */
 	get tree():
 		| Pick<TreeSumOptions, "cohorts" | "excluded" | "cohortLeaderOf" | "rules" | keyof RoundName>
 		| undefined {
@@ -133,7 +138,10 @@ export class RoundRules {
 		return { federationId, jobId, round, cohorts, excluded, cohortLeaderOf, rules };
 	}
 
-	/** Of the session of an iteration. @throws AlthingError `aggregation.no_parameters` */
+	/**
+	 * Returns the rules of an iteration's session.
+	 * @throws AlthingError `aggregation.no_parameters`
+	 */
 	sessionRules(iteration: number): SessionRules {
 		const { federationId, jobId, configHash, length, modulusBits, phaseTimeoutMs } = this.#options;
 		const { random, enoughInputs, publicBytes, contributionTimeoutMs } = this.#options;
@@ -167,7 +175,7 @@ export class RoundRules {
 		return { cohort, graphSeed: cohort.graph === "ring" ? graphSeedOf(seed) : seed };
 	}
 
-	/** Which versions a buffered round admits; undefined for other rounds. */
+	/** The model versions that a buffered round admits; undefined for other rounds. */
 	get buffer(): BufferRules | undefined {
 		const { buffer, electorate } = this.#options;
 		if (buffer === undefined) return undefined;
@@ -175,7 +183,7 @@ export class RoundRules {
 		const stalest = Math.max(0, round - buffer.maximumStaleness);
 		return {
 			capacity: buffer.capacity,
-			// What came of a version before its author's last contribution may have been in that one.
+			// An update from a version before the member's last contribution may already have been summed.
 			oldestVersion: (member) =>
 				Math.max(stalest, 1 + (history?.[electorate.members.indexOf(member)]?.lastSurvived ?? -1)),
 		};
@@ -193,7 +201,10 @@ function evaluationOptions(options: TrainingJobOptions): TrainingJobOptions {
 	};
 }
 
-/** Cohorts are dealt once, from the beacon of the job's start: sums of other groups of the same sites would tell more. */
+/**
+ * Cohorts are assigned once, from the start's beacon. Sums over different groupings of the same participants
+ * would reveal more.
+ */
 const dealt = new WeakMap<Uint8Array, AssignedCohort[]>();
 
 /** @throws AlthingError `hierarchy.bad_size`, `aggregation.no_parameters` */
@@ -204,7 +215,7 @@ function cohortsOf({ tree, electorate, seed }: TrainingJobOptions): AssignedCoho
 	return cohorts;
 }
 
-/** Who must agree on a round: q of all, or of more than half of the cohorts. */
+/** Returns the quorum rule: q of all participants, or a quorum in more than half of the cohorts. */
 export function quorumOf(options: TrainingJobOptions): QuorumRule {
 	const cohorts = cohortsOf(options);
 	return cohorts === undefined
@@ -213,9 +224,9 @@ export function quorumOf(options: TrainingJobOptions): QuorumRule {
 }
 
 /**
- * The order in which participants lead a round: by the last round's beacon if the federation's key gave it, else by
- * that of the job's start, anew in each epoch; those whose contributions were in the last sum before all others. Within
- * an epoch whoever brought the last sum stays first.
+ * Returns the order of a round's leaders. The seed is the last round's beacon if the federation's key
+ * produced it, and otherwise the start's beacon; each epoch is ranked anew. Contributors to the last sum come
+ * first. Within an epoch, the last sum's coordinator keeps the lead.
  */
 function leadersAfter(
 	{ federationId, jobId, charterHash, seed, electorate, roundsPerEpoch }: TrainingJobOptions,

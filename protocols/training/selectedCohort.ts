@@ -13,8 +13,9 @@ interface JobCohort {
 }
 
 /**
- * Parameters of a session of so many of the participants. Only a uniform selection is a random part of them:
- * by what they declare or how they behave, the corrupt may all be in any other.
+ * Returns the parameters of a session with `selected` participants. Only a uniform selection is a random
+ * sample. Under any other, corrupt members can get themselves all selected through their declarations or
+ * behavior.
  * @throws AlthingError `aggregation.no_parameters`
  */
 export function cohortOfSelected(
@@ -28,7 +29,10 @@ export function cohortOfSelected(
 	return cohortParameters({ members: selected, corruption, dropped: selected - minimumSurvivors });
 }
 
-/** Whether a session of so many of the participants is safe and can be opened with the fewest survivors. */
+/**
+ * Whether a session with `selected` participants is secure and can be unmasked by the minimum number of
+ * survivors.
+ */
 export function canBeSecured(job: JobCohort, selected: number): boolean {
 	try {
 		cohortOfSelected(job, selected);

@@ -11,24 +11,24 @@ import { certifiedResultSchema } from "./certified.ts";
 import { roundResultSchema } from "./result.ts";
 
 const promiseSchema = z.discriminatedUnion("kind", [
-	/** Own statements and certificates of the decision on a round's sum. */
+	/** This node's statements and certificates in the decision on a round's sum. */
 	z.strictObject({
 		kind: z.literal("sum"),
 		round: z.int(),
 		record: sumRecordSchema,
-		/** Names what is stored beside the record: the secrets of the session that it says are held. */
+		/** The hash of the session secrets that are stored with the record. */
 		secrets: hashBytes.optional(),
 	}),
-	/** What this node makes of a decided sum, with the state after it. */
+	/** The result that this node computed from a decided sum. Its state is stored with the record. */
 	z.strictObject({ kind: z.literal("computed"), content: roundResultSchema }),
 	/** A result that the others certified while this node was away. */
 	z.strictObject({ kind: z.literal("certified"), result: certifiedResultSchema }),
-	/** This node opens nothing more of a round's sum: it is about to vote that the sum is lost. */
+	/** This node reveals no more shares of a round's sum, because it is about to vote that the sum is lost. */
 	z.strictObject({ kind: z.literal("closed"), round: z.int() }),
-	/** People of this organization agreed that the job goes on after a sum without noise was lost. */
+	/** The organization consented to continue after a sum without noise was lost. */
 	z.strictObject({ kind: z.literal("agreed"), round: z.int() }),
 
-	// Format 1, read for ever.
+	// Format 1 records, which must stay readable.
 	z.strictObject({ kind: z.literal("ballot"), ballot: ballotSchema, content: roundResultSchema.optional() }),
 	z.strictObject({
 		kind: z.literal("session"),
@@ -57,7 +57,7 @@ export function encodeWriteAhead(promise: TrainingWriteAhead, blob?: ByteParts):
 	return blob === undefined ? { record } : { record, blob };
 }
 
-/** @throws AlthingError `training.bad_record` when a journal record is not one of this protocol's. */
+/** @throws AlthingError `training.bad_record` if the record does not belong to this protocol */
 export function decodeWriteAhead(record: Uint8Array): TrainingWriteAhead {
 	const parsed = promiseSchema.safeParse(decodeCanonical(record, record.length));
 	if (!parsed.success) {

@@ -3,10 +3,10 @@ import { GRID, MUTED, SHADE } from "./colors.ts";
 import type { Scale, Tick } from "./scales.ts";
 import { type Box, rectangle, text, textWidthPx } from "./svg.ts";
 
-/** Of values at an axis, and other small print. */
+/** The style of axis labels and other small text. */
 export const SMALL_PRINT = { sizePx: 10, color: MUTED } as const;
 
-/** Upright lines through the plot, their values below it. A tick whose label would touch the one before is left out. */
+/** Draws vertical grid lines with labels below. Skips a tick whose label would overlap the previous one. */
 export function bottomAxis({ y, height }: Box, scale: Scale, ticks: readonly Tick[]): string[] {
 	let takenPx = Number.NEGATIVE_INFINITY;
 	return ticks.flatMap(({ value, label }) => {
@@ -21,7 +21,7 @@ export function bottomAxis({ y, height }: Box, scale: Scale, ticks: readonly Tic
 	});
 }
 
-/** Level lines through the plot, their values to its left; that of zero is darker. */
+/** Draws horizontal grid lines with labels on the left. The zero line is darker. */
 export function leftAxis({ x, width }: Box, scale: Scale, ticks: readonly Tick[]): string[] {
 	return ticks.flatMap(({ value, label }) => [
 		rectangle({ x, y: scale(value) - 0.5, width, height: 1 }, value === 0 ? SHADE : GRID),
@@ -29,7 +29,7 @@ export function leftAxis({ x, width }: Box, scale: Scale, ticks: readonly Tick[]
 	]);
 }
 
-/** One row, whose baseline is `y`. */
+/** Draws a one-row legend with its baseline at `y`. */
 export function legend(
 	{ x, y, width }: Omit<Box, "height">,
 	entries: readonly { readonly label: string; readonly color: string }[],

@@ -10,24 +10,27 @@ export interface Tick {
 
 const DAY_MS = 86_400_000;
 
-/** The ends of the values must differ. */
+/** Returns a linear scale. The ends of the domain must differ. */
 export function linearScale([least, largest]: Interval, [fromPx, toPx]: Interval): Scale {
 	return (value) => fromPx + ((value - least) / (largest - least)) * (toPx - fromPx);
 }
 
-/** Equal ratios get equal room. The ends of the values must be positive, and differ. */
+/** Returns a logarithmic scale. The ends of the domain must be positive and differ. */
 export function logarithmicScale([least, largest]: Interval, pixels: Interval): Scale {
 	const linear = linearScale([Math.log(least), Math.log(largest)], pixels);
 	return (value) => linear(Math.log(value));
 }
 
-/** Gives more room to the low end, where amounts and counts crowd. */
+/** Returns a scale that expands the low end, where amounts and counts cluster. */
 export function squareRootScale([least, largest]: Interval, pixels: Interval): Scale {
 	const linear = linearScale([0, Math.sqrt(largest - least)], pixels);
 	return (value) => linear(Math.sqrt(value - least));
 }
 
-/** Multiples of 1, 2 or 5 times a power of ten, ascending, at most `steps` + 1. The ends must differ. */
+/**
+ * Returns at most `steps` + 1 ascending ticks at multiples of 1, 2 or 5 times a power of ten. The ends must
+ * differ.
+ */
 export function numberTicks(values: Interval, steps = 6): Tick[] {
 	const step = roundStep((values[1] - values[0]) / steps);
 	return multiples(values, step).map((value) => ({ value, label: numberText(value, 12) }));
@@ -39,7 +42,10 @@ export function squareRootTicks([least, largest]: Interval): Tick[] {
 	return [...new Map(ticks.map((tick) => [tick.value, tick])).values()].sort((a, b) => a.value - b.value);
 }
 
-/** Round years, or months or days of a short time. @param days since 1970-01-01 */
+/**
+ * Returns ticks at round years, or at months or days for a short range.
+ * @param days since 1970-01-01
+ */
 export function dateTicks(days: Interval): Tick[] {
 	const [first, last] = days;
 	if (last - first < 90)
@@ -57,12 +63,18 @@ export function dateTicks(days: Interval): Tick[] {
 	});
 }
 
-/** As 1980-12-31. @param day since 1970-01-01 */
+/**
+ * Formats a day as 1980-12-31.
+ * @param day since 1970-01-01
+ */
 export function dateText(day: number): string {
 	return new Date(day * DAY_MS).toISOString().slice(0, 10);
 }
 
-/** Short, as 0.25, 1990, 25k or 1.5M. @param digits significant ones, at most */
+/**
+ * Formats a number compactly, as 0.25, 1990, 25k or 1.5M.
+ * @param digits the maximum number of significant digits
+ */
 export function numberText(value: number, digits = 3): string {
 	const size = Math.abs(value);
 	const [unit, suffix] = size >= 1e6 ? [1e6, "M"] : size >= 1e4 ? [1e3, "k"] : [1, ""];

@@ -17,7 +17,7 @@ export interface TextStyle {
 	readonly color?: string;
 	readonly anchor?: "start" | "middle" | "end";
 	readonly isBold?: boolean;
-	/** A longer text is shortened, and whole in its tooltip. */
+	/** Longer text is truncated, and shown in full in a tooltip. */
 	readonly widthPx?: number;
 	/** Counterclockwise, around its anchor. */
 	readonly turnDegrees?: number;
@@ -25,14 +25,17 @@ export interface TextStyle {
 
 const TEXT_PX = 11;
 
-/** Anybody's text as content or as an attribute's value. What XML has no place for becomes a blank. */
+/**
+ * Escapes untrusted text for element content or an attribute value. Characters that XML forbids become
+ * spaces.
+ */
 export function escapeXml(content: string): string {
 	return content
 		.replace(/[\p{Cc}\p{Cs}\uFFFE\uFFFF]/gu, " ")
 		.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
 }
 
-/** @param children markup, taken as it is; attributes are escaped */
+/** @param children markup, inserted unescaped; attributes are escaped */
 export function element(name: string, attributes: Attributes, children: readonly string[] = []): string {
 	const written = Object.entries(attributes).map(
 		([key, value]) => ` ${key}="${typeof value === "number" ? rounded(value) : escapeXml(value)}"`,
@@ -40,7 +43,10 @@ export function element(name: string, attributes: Attributes, children: readonly
 	return `<${name}${written.join("")}${children.length === 0 ? "/>" : `>${children.join("")}</${name}>`}`;
 }
 
-/** A whole file, on white. @param title for screen readers */
+/**
+ * Returns a complete SVG file with a white background.
+ * @param title for screen readers
+ */
 export function svgDocument(
 	title: string,
 	width: number,
@@ -59,7 +65,7 @@ export function svgDocument(
 	return `${element("svg", attributes, [content.join("\n")])}\n`;
 }
 
-/** @param y of the baseline */
+/** @param y the baseline */
 export function text(x: number, y: number, content: string, style: TextStyle = {}): string {
 	const { sizePx = TEXT_PX, color = INK, anchor, isBold, widthPx, turnDegrees } = style;
 	const shown = widthPx === undefined ? content : shortened(content, widthPx, isBold ? 1.1 * sizePx : sizePx);
@@ -85,13 +91,13 @@ export function rectangle(box: Box, fill: string): string {
 	return element("rect", { ...box, fill });
 }
 
-/** Straight from point to point, each [x, y]. */
+/** Draws a polyline through [x, y] points. */
 export function line(points: readonly (readonly [number, number])[], stroke: string, widthPx = 1): string {
 	const through = points.map((point) => point.map(rounded).join()).join(" ");
 	return element("polyline", { points: through, fill: "none", stroke, "stroke-width": widthPx });
 }
 
-/** An estimate: the reader's machine chooses the font. */
+/** Estimates a text's width. The actual font depends on the viewer's machine. */
 export function textWidthPx(content: string, sizePx = TEXT_PX): number {
 	const ems = (letter: string) => {
 		if (letter >= "\u2E80" || /[MWmw…%]/.test(letter)) return 1;
@@ -101,7 +107,7 @@ export function textWidthPx(content: string, sizePx = TEXT_PX): number {
 	return [...content].reduce((width, letter) => width + sizePx * ems(letter), 0);
 }
 
-/** In the middle: names that begin alike often differ at their ends. */
+/** Truncates in the middle, because names with a common prefix often differ at the end. */
 function shortened(content: string, widthPx: number, sizePx: number): string {
 	const letters = [...content];
 	let shown = content;

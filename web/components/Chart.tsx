@@ -13,7 +13,7 @@ interface ChartProps {
 	readonly title: string;
 	/** Ascending whole numbers, such as rounds; with `isTime`, milliseconds since 1970. */
 	readonly x: { readonly label: string; readonly values: readonly number[]; readonly isTime?: boolean };
-	/** Each with one value for each of `x`, and a label of its own. */
+	/** Each series has a unique label and one value per `x`. */
 	readonly series: readonly {
 		readonly label: string;
 		readonly values: readonly (number | null | undefined)[];
@@ -24,16 +24,16 @@ interface ChartProps {
 	}[];
 	readonly format?: (value: number) => string;
 	readonly fromZero?: boolean;
-	/** For what holds until its next value, such as a balance. */
+	/** Draws steps, for a value that holds until it changes, such as a balance. */
 	readonly stepped?: boolean;
 	readonly empty?: string;
 }
 
 const HEIGHT_PX = 200;
-/** Lines differ in their dashes as well as in their colours. */
+/** Lines differ in dash pattern as well as color. */
 const DASHES = [[], [7, 4], [2, 3], [10, 3, 2, 3], [4, 6]];
 const COLOURS = 6;
-/** After the lines, the plot has two invisible ones for each: the upper and the lower end of its band. */
+/** Each line adds two invisible series after the visible ones: the upper and lower ends of its band. */
 const ENDS = [1, 0] as const;
 const BAND_OPACITY = 0.18;
 const WHOLE_STEPS = [1, 10, 100, 1e3, 1e4, 1e5].flatMap((power) => [power, 2 * power, 5 * power]);
@@ -65,7 +65,7 @@ export function Chart(props: ChartProps) {
 	);
 }
 
-/** `x`, then each series; a row is an index into their values. */
+/** Returns the columns for `x` and each series. A row is an index into their values. */
 function columnsOf({ x, series, format = formatNumber }: ChartProps): Column<number>[] {
 	const column = (
 		{ label, values, texts }: ChartProps["series"][number],
@@ -148,7 +148,7 @@ function optionsOf(
 	element: HTMLElement,
 	onPoint: (at: number | undefined) => void,
 ): uPlot.Options {
-	// A canvas knows no custom properties.
+	// A canvas cannot resolve CSS custom properties.
 	const resolved = (colour: string) => {
 		element.style.color = colour;
 		return getComputedStyle(element).color;

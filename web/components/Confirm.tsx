@@ -7,13 +7,13 @@ import { Failure } from "./states.tsx";
 interface ConfirmProps {
 	/** A verb, on the button that opens the dialog and on the one that confirms. */
 	readonly label: string;
-	/** The question. */
+	/** The question that the dialog asks. */
 	readonly title: string;
 	readonly kind?: "primary" | "danger";
 	readonly disabled?: boolean;
-	/** Gets the named fields among `children`. What it throws is shown in the dialog, which stays open. */
+	/** Receives the named fields among `children`. If it throws, the dialog stays open and shows the error. */
 	readonly onConfirm: (fields: Readonly<Record<string, string>>) => unknown;
-	/** What will happen, and any fields. */
+	/** An explanation of the action, and any form fields. */
 	readonly children?: ComponentChildren;
 }
 

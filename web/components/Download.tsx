@@ -12,12 +12,12 @@ interface SavedFile {
 /** The browser reads the content some time after the click. */
 const KEEP_MS = 60_000;
 
-/** The content at a path that `model.export` gave. */
+/** Fetches a file by the path that `model.export` returned. */
 export async function fetchFile(path: string): Promise<Blob> {
 	return (await send(path)).blob();
 }
 
-/** A button that makes or fetches one file or several, and saves them. */
+/** A button that creates or fetches files and saves them. */
 export function Download(props: {
 	readonly file: () => SavedFile | Promise<SavedFile | SavedFile[]>;
 	readonly disabled?: boolean;
@@ -43,7 +43,7 @@ export function Download(props: {
 }
 
 function save({ name, content }: SavedFile): void {
-	// Of a type that no browser renders: a blob has the dashboard's origin.
+	// Use a type that browsers never render, because a blob URL has the dashboard's origin.
 	const url = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
 	Object.assign(document.createElement("a"), { href: url, download: name }).click();
 	setTimeout(() => URL.revokeObjectURL(url), KEEP_MS);

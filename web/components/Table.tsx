@@ -9,13 +9,13 @@ import { type CellValue, filterRows, pageOf, sortRows } from "./tableRows.ts";
 
 export interface Column<Row> {
 	readonly title: string;
-	/** What it is sorted and filtered by. Without it, it is neither. */
+	/** The value to sort and filter by. A column without one supports neither. */
 	readonly value?: (row: Row) => CellValue;
 	/** Default: the value. */
 	readonly cell?: (row: Row) => ComponentChildren;
 	/** Aligned to the right. */
 	readonly numeric?: boolean;
-	/** Left out on a phone. */
+	/** Hidden on small screens. */
 	readonly secondary?: boolean;
 }
 
@@ -31,9 +31,9 @@ interface TableProps<Row> {
 	readonly rows: readonly Row[];
 	readonly columns: readonly Column<Row>[];
 	readonly rowKey: (row: Row) => string | number;
-	/** At first. Default: the order of `rows`. */
+	/** The initial sort. Default: the order of `rows`. */
 	readonly sort?: Sort;
-	/** Whether there is a box to filter by. Default: with more than ten rows. */
+	/** Whether to show a filter box. Default: with more than ten rows. */
 	readonly filterable?: boolean;
 	readonly pageSize?: number;
 	/** Shown where there are no rows. */

@@ -5,7 +5,7 @@ import { formatPercent, formatRelative, formatTime, MISSING } from "../format.ts
 
 export type Tone = "good" | "warning" | "bad" | "active" | "neutral";
 
-/** Each tone has a shape too, so that colour is never the only sign. */
+/** Each tone also has a shape, so that color is never the only cue. */
 const SHAPES: Readonly<Record<Tone, string>> = {
 	good: "M3 8.5l3.5 3.5L13 4.5",
 	warning: "M8 2l6.5 12h-13zM8 7v2.5M8 11.7v.1",
@@ -32,13 +32,13 @@ export function Status({ tone, children }: { readonly tone: Tone; readonly child
 	);
 }
 
-/** How much of a limit is used, as a bar and in words. */
+/** Shows how much of a limit is used, as a bar and as text. */
 export function Meter(props: {
 	/** For screen readers. */
 	readonly label: string;
 	readonly value: number;
 	readonly max: number;
-	/** Comes on top of `value`, hatched: reserved, or asked for. */
+	/** A reserved or requested amount, drawn hatched on top of `value`. */
 	readonly pending?: number | undefined;
 	/** Default: the percentage. */
 	readonly text?: string | undefined;
@@ -62,7 +62,7 @@ export function Meter(props: {
 	);
 }
 
-/** Values by their names. One that is undefined, null or false is left out. */
+/** A list of named values. Omits those that are undefined, null or false. */
 export function Facts({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }) {
 	const known = Object.entries(facts).filter(([, value]) => (value ?? false) !== false);
 	return (
@@ -77,7 +77,7 @@ export function Facts({ facts }: { readonly facts: Readonly<Record<string, Compo
 	);
 }
 
-/** A headline figure. Several stand in a `<div class="stats">`. */
+/** A headline value. Group several in a `<div class="stats">`. */
 export function Stat(props: {
 	readonly label: string;
 	readonly value: ComponentChildren;

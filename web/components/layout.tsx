@@ -16,7 +16,7 @@ interface Link {
 	readonly href: string;
 }
 
-/** The root of every page, with its one `h1`. `parent` is the way back to a list. */
+/** The root of every page, with its only `h1`. `parent` links back to a list. */
 export function Page({ title, description, actions, parent, children }: Titled & { readonly parent?: Link }) {
 	useLayoutEffect(() => {
 		document.title = `${title} · Althing`;
@@ -72,7 +72,7 @@ export function Tabs(props: {
 	);
 }
 
-/** A file or a command, as it is. Long lines wrap. */
+/** Shows a file or a command verbatim. Long lines wrap. */
 export function Code({ children }: { readonly children: string }) {
 	return (
 		<pre>

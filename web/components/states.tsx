@@ -5,12 +5,12 @@ import { connection } from "../rpc/events.ts";
 import type { Query } from "../rpc/hooks.ts";
 import { type Tone, ToneIcon } from "./figures.tsx";
 
-/** Says that there is nothing, and how something comes to be there. */
+/** An empty state: says that there is nothing to show, and how to add something. */
 export function Empty({ children }: { readonly children: ComponentChildren }) {
 	return <div class="empty">{children}</div>;
 }
 
-/** A sentence that stands out. Screen readers announce it. */
+/** A highlighted message that screen readers announce. */
 export function Notice({ tone, children }: { readonly tone: Tone; readonly children: ComponentChildren }) {
 	return (
 		<div class={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}>
@@ -20,10 +20,10 @@ export function Notice({ tone, children }: { readonly tone: Tone; readonly child
 	);
 }
 
-/** A sentence of the node, whose commands stand between backticks. */
+/** Renders a message from the node, with text in backticks as code. */
 export function Sentence(props: {
 	readonly text: string;
-	/** Shows the parts that are no commands. */
+	/** Renders the parts outside backticks. */
 	readonly prose?: (part: string) => ComponentChildren;
 }) {
 	const { text, prose = (part) => part } = props;
@@ -32,7 +32,7 @@ export function Sentence(props: {
 	);
 }
 
-/** The node's own sentence about an error; nothing without one. */
+/** Shows an error's message and code, or nothing if there is no error. */
 export function Failure({ error }: { readonly error: RpcError | undefined }) {
 	if (error === undefined) return null;
 	return (
@@ -42,7 +42,9 @@ export function Failure({ error }: { readonly error: RpcError | undefined }) {
 	);
 }
 
-/** Shows a query's data, or why there are none. `children` is no component: it may not use hooks. */
+/**
+ * Shows a query's data, or its loading or error state. `children` is not a component and must not use hooks.
+ */
 export function Loaded<T>(props: {
 	readonly query: Query<T>;
 	readonly children: (data: T) => ComponentChildren;

@@ -5,7 +5,7 @@ type ValueOf<Row> = (row: Row) => CellValue;
 
 const collator = new Intl.Collator("en", { numeric: true });
 
-/** The rows in whose values every word of `filter` occurs, in any case. */
+/** Returns the rows whose values contain every word of `filter`, ignoring case. */
 export function filterRows<Row>(
 	rows: readonly Row[],
 	values: readonly ValueOf<Row>[],
@@ -36,7 +36,7 @@ export function sortRows<Row>(rows: readonly Row[], value: ValueOf<Row>, isDesce
 		.map(({ row }) => row);
 }
 
-/** Page `wanted`, counted from 0, or the last one where the rows have become fewer. */
+/** Returns page `wanted`, counted from 0, or the last page if there are too few rows. */
 export function pageOf<Row>(rows: readonly Row[], wanted: number, size: number) {
 	const last = Math.max(0, Math.ceil(rows.length / size) - 1);
 	const index = Math.max(0, Math.min(wanted, last));

@@ -35,7 +35,7 @@ function SignedIn({ session }: { readonly session: SessionView }) {
 	const address = href([route.value.page, ...route.value.path]);
 	const shown = useRef(address);
 	useLayoutEffect(followWhileVisible, []);
-	// As after loading a document: keyboard and screen reader go on at the top of the new page.
+	// Move the focus to the top of the new page, as a document load would.
 	useLayoutEffect(() => {
 		if (shown.current === address) return;
 		shown.current = address;

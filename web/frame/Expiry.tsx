@@ -27,7 +27,7 @@ export function Expiry({ session }: { readonly session: SessionView }) {
 	return warning && <Notice tone="warning">{warning}</Notice>;
 }
 
-/** @returns what ends the watch */
+/** @returns a function that stops watching */
 function watchExpiry(first: SessionView, warn: (warning: string | undefined) => void): () => void {
 	const nextEnd = ({ idleInMs, expiresInMs }: SessionView) => ({
 		atMs: Date.now() + Math.min(idleInMs, expiresInMs),
@@ -41,7 +41,7 @@ function watchExpiry(first: SessionView, warn: (warning: string | undefined) => 
 		try {
 			next = nextEnd(await (await send(path, { method, signal: AbortSignal.timeout(TICK_MS) })).json());
 		} catch {
-			// Out of the node's reach, the last known limit holds.
+			// If the node is unreachable, the last known deadline applies.
 		}
 		if (Date.now() >= next.atMs) endSession(next.end);
 		warn(isNear() ? next.warning : undefined);
@@ -53,7 +53,7 @@ function watchExpiry(first: SessionView, warn: (warning: string | undefined) => 
 		void ask("POST", "/dashboard/activity");
 	}
 
-	// The node is asked first: the person may be at work in another tab.
+	// Ask the node first, because the user may be active in another tab.
 	const tick = setInterval(() => isNear() && ask("GET", "/dashboard/session"), TICK_MS);
 	for (const type of INPUTS) addEventListener(type, onInput, { passive: true });
 	return () => {

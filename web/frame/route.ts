@@ -4,7 +4,7 @@
  */
 
 export interface Route {
-	/** Its first segment; empty for the overview. */
+	/** The first path segment; empty for the overview. */
 	readonly page: string;
 	/** The segments after it, decoded. */
 	readonly path: readonly string[];
@@ -23,7 +23,7 @@ export function parseRoute(fragment: string): Route {
 	return { page, path, query: new URLSearchParams(search) };
 }
 
-/** Goes to what {@link href} gave. */
+/** Navigates to an address from {@link href}. */
 export function navigate(address: string): void {
 	location.hash = address;
 }

@@ -51,7 +51,7 @@ function askOtherTabs(): Promise<string | undefined> {
 	});
 }
 
-/** Every tab forgets the secret at once, whether or not the node can be told. */
+/** Signs out all tabs immediately, even if the node is unreachable. */
 export function signOut({ secret }: SessionView): void {
 	endSession(SIGNED_OUT);
 	tellTabs({ kind: "ended", secret });

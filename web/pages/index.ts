@@ -20,7 +20,7 @@ export interface PageEntry {
 	/** First segment of its address; the view gets the rest. */
 	readonly path: string;
 	readonly title: string;
-	/** Roles that may not call this method are not offered the page. */
+	/** The page is offered only to roles that may call this method. */
 	readonly needs: MethodName;
 	readonly view: ComponentType<Route>;
 }

@@ -13,7 +13,7 @@ interface Sending {
 
 /**
  * Sends one request to the node. A 401 ends the session.
- * @throws RpcError what the node answers, or `rpc.not_running`
+ * @throws RpcError the node's error, or `rpc.not_running`
  */
 export async function send(path: string, sending: Sending = {}): Promise<Response> {
 	const { method = "GET", json, secret = session.peek()?.secret, signal = null } = sending;
@@ -24,7 +24,7 @@ export async function send(path: string, sending: Sending = {}): Promise<Respons
 		body: json === undefined ? null : JSON.stringify(json),
 	}).catch(() => undefined);
 	if (response?.ok) return response;
-	// A proxy answers in a form of its own.
+	// A proxy's error response is not a problem document.
 	const error = new RpcError(
 		response?.headers.get("content-type") === "application/problem+json"
 			? ((await response.json()) as ProblemDocument)

@@ -2,14 +2,14 @@
 
 const MIN_PAUSE_MS = 300;
 const LONGEST_PAUSE_MS = 5_000;
-/** An open page keeps the node busy with one query for a fifth of the time at most. */
+/** Limits each query to a fifth of the node's time, up to the longest pause. */
 const PAUSE_PER_RUN_TIME = 4;
 
 /**
- * Makes few runs of many requests: the first at once, and one more, after a pause, for all that came meanwhile.
- * So runs never overlap, and the last one begins after the last request.
+ * Runs the first request immediately, and all that arrive meanwhile in one more run after a pause. Runs never
+ * overlap, and the last one starts after the last request.
  * @param work must not reject
- * @returns what requests a run
+ * @returns a function that requests a run
  */
 export function coalesce(work: () => Promise<void>, stop: AbortSignal): () => void {
 	let isBusy = false;

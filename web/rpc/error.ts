@@ -1,7 +1,7 @@
 /** The error type that the dashboard displays. */
 import type { ProblemDocument } from "./types.ts";
 
-/** A refusal by the node, with the code, sentence and facts of its problem document. */
+/** An error from the node, with the code, message and facts of its problem document. */
 export class RpcError extends Error {
 	readonly code: string;
 	/** HTTP status; 0 where the node did not answer. */
@@ -20,7 +20,7 @@ export class RpcError extends Error {
 		return [0, 429, 502, 503, 504].includes(this.status);
 	}
 
-	/** Any thrown value, in the one form that pages show. */
+	/** Converts any thrown value to an RpcError. */
 	static from(thrown: unknown): RpcError {
 		if (thrown instanceof RpcError) return thrown;
 		const detail = thrown instanceof Error ? thrown.message : String(thrown);

@@ -20,7 +20,7 @@ const listeners = new Set<Listener>();
 
 export const connection = signal<"connecting" | "live" | "lost">("connecting");
 
-/** @returns what ends the subscription */
+/** @returns a function that unsubscribes */
 export function subscribe(listener: Listener): () => void {
 	listeners.add(listener);
 	return () => void listeners.delete(listener);
@@ -30,15 +30,15 @@ function publish(event: NodeEvent | "stale"): void {
 	for (const listener of listeners) listener(event);
 }
 
-/** Has every query on the page asked again. */
+/** Refetches every query on the page. */
 export function refetchAll(): void {
 	publish("stale");
 }
 
 /**
- * Follows the node's events while the tab is in sight. A browser opens six connections to a host at most, so the
- * streams of a few forgotten tabs would block every call.
- * @returns what ends it
+ * Follows the node's events while the tab is visible. Browsers allow six connections per host, so the streams
+ * of a few background tabs would block every call.
+ * @returns a function that stops following
  */
 export function followWhileVisible(): () => void {
 	let following = new AbortController();
@@ -61,7 +61,7 @@ export function followWhileVisible(): () => void {
 async function followEvents(stop: AbortSignal): Promise<void> {
 	let retryMs = FIRST_RETRY_MS;
 	while (!stop.aborted) {
-		// However it ends, the remedy is the same.
+		// Reconnect however the stream ended.
 		await readStream(stop).catch(() => undefined);
 		if (stop.aborted) return;
 		retryMs = connection.peek() === "live" ? FIRST_RETRY_MS : Math.min(2 * retryMs, LONGEST_RETRY_MS);
@@ -73,7 +73,7 @@ async function followEvents(stop: AbortSignal): Promise<void> {
 async function readStream(stop: AbortSignal): Promise<void> {
 	const silent = new AbortController();
 	let heardAtMs = Date.now();
-	// By the wall clock: timers stand still while a laptop sleeps, and its connections die without a word.
+	// Use the wall clock: timers pause while a laptop sleeps, and its connections drop silently.
 	const watch = setInterval(() => Date.now() - heardAtMs > SILENCE_MS && silent.abort(), WATCH_MS);
 	async function* chunksOf(reader: ReadableStreamDefaultReader<Uint8Array>) {
 		for (let next = await reader.read(); !next.done; next = await reader.read()) {

@@ -15,28 +15,29 @@ import type { MethodName, NodeEvent, ParamsOf, ResultOf } from "./types.ts";
 
 const RETRY_MS = 5_000;
 
-/** Loading while it has neither data nor error. Has both where data could not be renewed. */
+/** A query is loading while it has neither data nor an error. It has both if a refresh failed. */
 export interface Query<T> {
 	readonly data: T | undefined;
 	readonly error: RpcError | undefined;
 	readonly refetch: () => void;
 }
 
-/** When a query is asked again, besides after a gap in the events, a reconnection and any action. */
+/** When to refetch a query, in addition to after missed events, a reconnection or any action. */
 interface Liveness {
-	/** Beginnings of event types, e.g. `job.` or `job.state`. */
+	/** Event type prefixes, such as `job.` or `job.state`. */
 	readonly on?: readonly string[];
 	/** Only events of this job (full id). */
 	readonly job?: string | undefined;
-	/** For what changes without an event. */
+	/** The polling interval, for data that changes without an event. */
 	readonly everyMs?: number;
-	/** For what is costly: only by `refetch`. */
+	/** Refetch only on `refetch`, for expensive queries. */
 	readonly once?: boolean;
 }
 
 /**
- * A method's result, kept current. One that the role may not call is not asked: its error is `rpc.forbidden`.
- * @param params undefined: not asked yet
+ * Returns a method's result and keeps it current. A method that the role may not call fails locally with
+ * `rpc.forbidden`.
+ * @param params undefined to defer the call
  */
 export function useQuery<Name extends MethodName>(
 	name: Name,
@@ -52,8 +53,8 @@ export function useQuery<Name extends MethodName>(
 }
 
 /**
- * As {@link useQuery}, for what takes several calls.
- * @param key names what is loaded: another key starts afresh, undefined loads nothing
+ * Like {@link useQuery}, for data that takes several calls.
+ * @param key identifies the data; a new key starts over, and undefined loads nothing
  */
 export function useLive<T>(
 	key: string | undefined,
@@ -80,7 +81,7 @@ export function useLive<T>(
 					: { key, ...outcome },
 			);
 			const againMs = isTransient && !latest.current.liveness.once ? RETRY_MS : everyMs;
-			// A hidden tab asks for nothing; all is asked again when it is shown.
+			// A hidden tab does not poll. Everything is refetched when it becomes visible.
 			if (againMs !== undefined) timer = setTimeout(() => document.hidden || request(), againMs);
 		}, stop.signal);
 		latest.current.request = request;
@@ -103,13 +104,16 @@ function outdates(event: NodeEvent | "stale", { on = [], job, once }: Liveness):
 }
 
 export interface Action<Args extends unknown[]> {
-	/** Never rejects. Resolves with whether it succeeded; does nothing while an earlier run is under way. */
+	/**
+	 * Resolves with whether the action succeeded, and never rejects. Does nothing while an earlier run is in
+	 * progress.
+	 */
 	readonly run: (...args: Args) => Promise<boolean>;
 	readonly isBusy: boolean;
 	readonly error: RpcError | undefined;
 }
 
-/** Something that a person sets off. Afterwards the page's queries are asked again. */
+/** Wraps a user action. The page's queries are refetched afterward. */
 export function useAction<Args extends unknown[]>(work: (...args: Args) => unknown): Action<Args> {
 	const [state, setState] = useState<{ isBusy: boolean; error?: RpcError }>({ isBusy: false });
 	// A double click is faster than a render.
@@ -133,7 +137,9 @@ export function useAction<Args extends unknown[]>(work: (...args: Args) => unkno
 	return { run, isBusy: state.isBusy, error: state.error };
 }
 
-/** @returns what gives the organization's name of a peer id; the id's end for a peer that is unknown */
+/**
+ * @returns a function that maps a peer id to its organization name, or to the id's last characters if unknown
+ */
 export function useOrganizations(): (peer: string) => string {
 	const self = useQuery("node.status", {}).data;
 	const others = useQuery("peer.list", {}, { on: ["federation."] }).data;

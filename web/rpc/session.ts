@@ -11,7 +11,7 @@ export function endSession(reason: string): void {
 	session.value = undefined;
 }
 
-/** Whether the role may call a method. Only for what is shown: the node checks every call. */
+/** Whether the role may call a method. This only affects display: the node authorizes every call. */
 export function may(method: MethodName): boolean {
 	return session.value?.methods.includes(method) ?? false;
 }

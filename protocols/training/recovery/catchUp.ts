@@ -12,12 +12,12 @@ import type { Collector } from "../contract.ts";
 import type { TrainingMessage } from "../messages.ts";
 import { type RoundResult, resultHash } from "../result.ts";
 
-/** Period of repeated questions. */
+/** The interval between repeated requests. */
 export const ASK_MS = 1000;
 
 export interface JobMembers extends JobName {
 	readonly self: PeerId;
-	/** Of a generation; of the last known one where none is named; undefined where it is not known. */
+	/** Returns a generation's participants, by default the latest. Undefined for an unknown generation. */
 	readonly participants: (generation?: number) => Participants | undefined;
 }
 
@@ -26,16 +26,16 @@ export interface Participants {
 	readonly isQuorum: QuorumRule;
 }
 
-/** What the job knows of itself. */
+/** This node's position in the job. */
 export interface Standing {
 	/** After the last certified round. */
 	readonly certified: Checkpoint;
 	readonly proof: CertifiedResult["proof"] | undefined;
-	/** What this node works from. */
+	/** The checkpoint that this node works from. */
 	readonly head: Checkpoint;
 }
 
-/** A result that came with its state; with the proof of it where there is one. */
+/** A fetched result with its state, and its proof if there is one. */
 export interface Fetched {
 	readonly content: RoundResult;
 	readonly state: Uint8Array;
@@ -51,9 +51,9 @@ export interface Proven {
 export class CatchUp {
 	readonly #job: JobMembers;
 	readonly #standing: () => Standing;
-	/** Where each other participant said that it stands. */
+	/** The last reported position of each other participant. */
 	readonly #others = new Map<PeerId, { readonly round: number; readonly from: Uint8Array }>();
-	/** The furthest result that is proven to be certified, by the round that starts from it. */
+	/** The latest result that is proven certified, with the round that starts from it. */
 	#proven: Proven | undefined;
 	#asked = 0;
 
@@ -62,13 +62,13 @@ export class CatchUp {
 		this.#standing = standing;
 	}
 
-	/** Tells a peer where this node stands. */
+	/** Sends this node's position to a peer. */
 	sendStatus(out: Collector, to: PeerId, asks: boolean): void {
 		const { round, previous } = this.#standing().head;
 		out.send(to, { kind: "status", round, from: previous, asks });
 	}
 
-	/** A peer's position: it gets what it lacks, and this node asks for what it lacks itself. */
+	/** Handles a peer's position: sends what the peer lacks, and requests what this node lacks. */
 	compare(
 		out: Collector,
 		peer: PeerId,
@@ -77,14 +77,14 @@ export class CatchUp {
 		const { certified, proof, head } = this.#standing();
 		this.#others.set(peer, { round, from });
 		const { last } = certified;
-		// Its own next result may be this one: then the proof certifies it.
+		// The peer may have computed this result already, in which case the proof certifies it.
 		if (last !== undefined && proof !== undefined && round <= certified.round && asks)
 			out.send(peer, { kind: "certified", result: { content: last, proof } });
 		if (asks) this.sendStatus(out, peer, round > head.round);
 		this.ask(out);
 	}
 
-	/** Hash of the result that this node should go on from, and lacks. */
+	/** The result that this node needs in order to continue, and the peers that have it. */
 	get #wanted(): { readonly hash: Uint8Array; readonly holders: readonly PeerId[] } | undefined {
 		const { head, certified } = this.#standing();
 		const { members, corruption } = (this.#job.participants() as Participants).electorate;
@@ -94,18 +94,18 @@ export class CatchUp {
 			return { hash: proven.hash, holders: everybody };
 		const votes = new Map<string, PeerId[]>();
 		for (const [peer, { round, from }] of this.#others) {
-			// Who opened the last sum itself does not take others' word that it is lost.
+			// A node that unmasked the last sum itself ignores claims that it was lost.
 			const isDoubtful = round === head.round && head.last?.outcome !== "released";
 			const further = round > head.round || (isDoubtful && !equalBytes(from, head.previous));
 			if (further) votes.set(toHex(from), [...(votes.get(toHex(from)) ?? []), peer]);
 		}
-		// f + 1 participants that computed the same include an honest one.
+		// Any f + 1 participants with the same result include an honest one.
 		const vouched = [...votes.values()].find((peers) => peers.length > corruption);
 		const first = vouched?.[0] && this.#others.get(vouched[0]);
 		return first && vouched ? { hash: first.from, holders: vouched } : undefined;
 	}
 
-	/** Asks for what is lacking, one holder after the other. */
+	/** Requests the missing result, rotating through its holders. */
 	ask(out: Collector): void {
 		const wanted = this.#wanted;
 		const holder = wanted?.holders[this.#asked++ % wanted.holders.length];
@@ -113,7 +113,10 @@ export class CatchUp {
 			out.send(holder, { kind: "state_request", hash: wanted.hash });
 	}
 
-	/** Takes note of a certified result. @returns false when it has no valid proof */
+	/**
+	 * Records a certified result.
+	 * @returns false if its proof is invalid
+	 */
 	learn(result: CertifiedResult): boolean {
 		const { content, proof } = result;
 		if (content.round < this.#standing().certified.round) return true;
@@ -125,12 +128,12 @@ export class CatchUp {
 		return true;
 	}
 
-	/** The decision of a round names the result that it starts from. */
+	/** Records that a round's decision certifies the result that it starts from. */
 	prove(proven: Proven): void {
 		if ((this.#proven?.round ?? 0) < proven.round) this.#proven = proven;
 	}
 
-	/** The proof that a result is certified, if one came. */
+	/** Returns the proof for a result, if one has arrived. */
 	proofOf(hash: Uint8Array): CertifiedResult["proof"] | undefined {
 		return this.#proven && equalBytes(this.#proven.hash, hash) ? this.#proven.proof : undefined;
 	}
@@ -146,7 +149,10 @@ export class CatchUp {
 		}
 	}
 
-	/** Takes an answer, if it was asked for. @returns "wrong" when the state is not the one that the content names */
+	/**
+	 * Accepts a response if it was requested.
+	 * @returns "wrong" if the state does not match the result's hash
+	 */
 	take(content: RoundResult, state: Uint8Array | undefined): Fetched | "wrong" | undefined {
 		if (state === undefined || !equalBytes(sha256(state), content.stateHash)) return "wrong";
 		const hash = resultHash(content);

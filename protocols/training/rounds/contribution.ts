@@ -4,7 +4,10 @@ import type { Checkpoint } from "../checkpoint.ts";
 import type { Collector, TrainingTaskResult } from "../contract.ts";
 import type { JobState } from "../jobState.ts";
 
-/** The common state that the round starts from; in buffered rounds also the version that a contribution was prepared from. */
+/**
+ * The global state that the round starts from and, in buffered rounds, the version that the update was
+ * trained from.
+ */
 interface Source {
 	readonly state: JobState;
 	readonly version?: number;
@@ -12,7 +15,7 @@ interface Source {
 
 type Computed = Pick<Extract<TrainingTaskResult, { kind: "contribution" }>, "vector" | "publicPart">;
 
-/** Without its vector once a session has that: {@link RoundSum.provideInput} gives it to a further one. */
+/** The vector is dropped once a session has it. {@link RoundSum.provideInput} passes it to later sessions. */
 type Kept = { readonly [Part in keyof Computed]?: Computed[Part] | undefined };
 
 export class Contribution {
@@ -28,7 +31,10 @@ export class Contribution {
 	/** Iterations that were charged for, or are about to be. */
 	readonly #charges = new Map<number, "asked" | "made">();
 
-	/** A new round. @param source what to compute its vector from; absent in a buffered round without a contribution */
+	/**
+	 * Starts a new round.
+	 * @param source the input to training; undefined in a buffered round without a prepared update
+	 */
 	begin({ round, generation }: Pick<Checkpoint, "round" | "generation">, source: Source | undefined): void {
 		this.#round = round;
 		this.#generation = generation;
@@ -41,7 +47,9 @@ export class Contribution {
 		this.#charges.clear();
 	}
 
-	/** Starts computing, once a round; before the cohort is known, so that training overlaps with the key exchange. */
+	/**
+	 * Starts training, once per round. It begins before the cohort is known, to overlap with the key exchange.
+	 */
 	compute(out: Collector): void {
 		const source = this.#source;
 		if (this.#computing || source === undefined) return;
@@ -60,12 +68,12 @@ export class Contribution {
 		this.compute(out);
 	}
 
-	/** What it is made from is not there now: it may come late, or not at all. */
+	/** The data source is unavailable, so the vector may come late or not at all. */
 	absent(): void {
 		this.#absent = true;
 	}
 
-	/** The iteration whose session waits for a vector that is not on its way. */
+	/** The iteration whose session is waiting for a vector that is not being computed. */
 	get missedBy(): number | undefined {
 		return this.#absent ? this.#wantedBy : undefined;
 	}
@@ -75,7 +83,7 @@ export class Contribution {
 		this.#absent = false;
 	}
 
-	/** A session has the vector, which is not kept a second time. */
+	/** Drops this copy of the vector, because a session has it. */
 	given(): void {
 		this.#computed = this.#computed && { publicPart: this.#computed.publicPart };
 	}
@@ -85,7 +93,7 @@ export class Contribution {
 		if (this.#charges.get(iteration) === "asked") this.#charges.set(iteration, "made");
 	}
 
-	/** The site stays out of this round's sum; it goes on voting and following. */
+	/** Withdraws this node from the round's sum. It keeps voting and following the results. */
 	withdraw(out: Collector, error: Error): void {
 		this.#withdrawn = true;
 		this.#absent = true;
@@ -94,9 +102,9 @@ export class Contribution {
 	}
 
 	/**
-	 * Asks for the charge when everything else is there: each iteration is charged for by itself, since its sum may
-	 * still be decided on when a further one has begun.
-	 * @returns the vector once, when it may leave
+	 * Requests the charge once the vector is ready and wanted. Each iteration is charged separately, because
+	 * its sum can still be decided after a later one has begun.
+	 * @returns the vector, once, when it may be sent
 	 */
 	take(out: Collector): (Kept & { readonly iteration: number }) | undefined {
 		const iteration = this.#wantedBy;

@@ -7,18 +7,20 @@ import type { Collector } from "../contract.ts";
 import type { JobState } from "../jobState.ts";
 
 export class Preparation {
-	/** The oldest version that the present round admits from this site. */
+	/** The oldest version that the current round admits from this node. */
 	#oldest = 0;
-	/** The number of the round that starts from it, and the state. */
+	/** The newest model. Its version is the number of the round that starts from it. */
 	#newest: { readonly version: number; readonly state: JobState } | undefined;
-	/** Version that a training under way began from. */
+	/** The version that is being trained from. */
 	#running: number | undefined;
-	/** Version that a contribution, ready to be taken, was trained from. */
+	/** The version of the prepared update. */
 	#ready: number | undefined;
-	/** It was handed over in the present round: whatever becomes of that, it is never used in another one. */
+	/**
+	 * Whether the update was handed over in this round. It is then never used in another, whatever the outcome.
+	 */
 	#handedOver = false;
 
-	/** The version that the contribution at hand was trained from, if there is one. */
+	/** The version of the prepared update, if there is one. */
 	get ready(): number | undefined {
 		return this.#ready;
 	}
@@ -28,9 +30,9 @@ export class Preparation {
 	}
 
 	/**
-	 * A round begins: from the state of its checkpoint, unless something is under way or still to be taken.
-	 * @param oldestVersion the round's rule for this site. After a restart it also rules out a version that the site
-	 *   trained from again before it learned that its earlier contribution was summed.
+	 * Starts training from the round's checkpoint, unless an update is in progress or ready.
+	 * @param oldestVersion the round's limit for this node. After a restart, it also rules out a version that
+	 *   the node retrained from before learning that its earlier update was summed.
 	 */
 	begin(out: Collector, { round, state }: Checkpoint, oldestVersion: number): void {
 		this.#oldest = oldestVersion;
@@ -40,7 +42,10 @@ export class Preparation {
 		if (this.#ready === undefined && this.#running === undefined) this.#start(out);
 	}
 
-	/** A training has ended. @returns true when its outcome may be offered */
+	/**
+	 * Records that training finished.
+	 * @returns whether the update may be offered
+	 */
 	prepared(out: Collector, version: number): boolean {
 		if (version !== this.#running) return false;
 		this.#running = undefined;
@@ -52,12 +57,12 @@ export class Preparation {
 		return true;
 	}
 
-	/** A training failed; the next round tries again. */
+	/** Records that training failed. The next round retries. */
 	failed(): void {
 		this.#running = undefined;
 	}
 
-	/** The contribution is on its way into this round's sum, or was lost on the way there. */
+	/** Marks the update as used: it was sent to this round's sum, or lost on the way. */
 	spend(): void {
 		this.#handedOver = true;
 	}

@@ -10,12 +10,14 @@ import type { ResultOf } from "../../rpc/types.ts";
 export type Witnessing = ResultOf<"audit.witnesses">;
 export type Verification = Entry<"log.verified">;
 
-/** Entries of this log that other members vouch for: none where the policy asks for no cosignature. */
+/**
+ * Returns the number of entries that other members have cosigned; 0 if the policy requires no cosignature.
+ */
 export function witnessedSize({ logs, required }: Witnessing): number {
 	return required === 0 ? 0 : (logs.find(({ self }) => self)?.cosignedSize ?? 0);
 }
 
-/** Whether a checkpoint covers an entry. */
+/** Shows whether a checkpoint covers an entry. */
 export function Cover({ index, witnessing }: { readonly index: number; readonly witnessing: Witnessing }) {
 	if (witnessing.logs.some(({ self, alarm }) => self && alarm)) return <Status tone="bad">In doubt</Status>;
 	if (index < witnessedSize(witnessing)) return <Status tone="good">Witnessed</Status>;

@@ -15,7 +15,7 @@ import { ALL_KINDS, DEPARTURE_KINDS, type Kinds, PAGE_ENTRIES, selectionOf } fro
 interface EntriesProps {
 	readonly route: Route;
 	readonly witnessing: Witnessing | undefined;
-	/** Only what left this node. */
+	/** Shows only outbound data. */
 	readonly departures?: boolean;
 }
 
@@ -23,7 +23,7 @@ export function Entries(props: EntriesProps) {
 	const { route, departures } = props;
 	const kinds = departures ? DEPARTURE_KINDS : ALL_KINDS;
 	const selection = selectionOf(route.query, kinds);
-	// Older pages do not change, and a search by data set or actor may read the whole log.
+	// Older pages do not change, and a search by dataset or actor may read the whole log.
 	const isLive = (selection.to ?? selection.dataset ?? selection.actor) === undefined;
 	const found = useQuery("audit.entries", selection, isLive ? { everyMs: 5_000 } : {});
 	const columns = useColumns(props);
@@ -100,7 +100,7 @@ function Filters({ route, kinds }: { readonly route: Route; readonly kinds: Kind
 	);
 }
 
-/** Follows the address only when that changes: new entries must not undo what is being typed. */
+/** An input that resets only when the address changes, so that new entries do not discard typed text. */
 function Typed(props: {
 	readonly label: string;
 	readonly type?: "date";

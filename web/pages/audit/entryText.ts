@@ -2,7 +2,7 @@
 import type { Entry, EntryType, FactsOf } from "../../../src/audit/entry.ts";
 import { counted, EXACT_TEXT, formatBytes, formatNumber, formatWords } from "../../format.ts";
 
-/** The organization of a peer id. */
+/** Returns the organization name of a peer id. */
 type NameOf = (peer: string) => string;
 
 const PEER_ID = /^12D3KooW\w{44}$/;
@@ -19,7 +19,7 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 	"budget.charged": ({ epsilonAfter, epsilonLimit }) =>
 		`The account is at ε ${formatNumber(epsilonAfter)} of ${formatNumber(epsilonLimit)}`,
 	"release.made": ({ kind, round = 0, contributed, mechanism, epsilonSpent }) => {
-		// The log counts rounds from 0, people from 1.
+		// The log counts rounds from 0, and the dashboard from 1.
 		const result = `Result of ${kind === "round" ? `round ${round + 1}` : `a ${kind}`}`;
 		if (!contributed) return `${result}, without this organization's records`;
 		if (mechanism === "none") return `${result}: ${EXACT_TEXT}`;
@@ -43,7 +43,7 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 	"rpc.refused": ({ method, code, calls }) => `${method}: ${code}${times(calls)}`,
 };
 
-/** One line. Types without a sentence of their own give their first short facts. */
+/** Returns a one-line summary. Types without a template show their first few short fields. */
 export function summaryOf({ type, facts }: Entry, nameOf: NameOf): string {
 	return (
 		SUMMARIES[type]?.(facts as never, nameOf) ??
@@ -55,7 +55,7 @@ export function summaryOf({ type, facts }: Entry, nameOf: NameOf): string {
 	);
 }
 
-/** Each value under its dotted path, with organizations in place of peer ids. */
+/** Flattens fields to dotted paths, replacing peer ids with organization names. */
 export function factRows(facts: object, nameOf: NameOf, path = ""): [string, string][] {
 	const isNested = (value: unknown): value is object => typeof value === "object" && value !== null;
 	return Object.entries(facts).flatMap(([key, value]): [string, string][] => {
@@ -70,7 +70,7 @@ export function named(text: string, nameOf: NameOf): string {
 	return PEER_ID.test(text) ? nameOf(text) : text;
 }
 
-/** Who got what an entry says has left, and how much. */
+/** Returns the recipient and size of an outbound entry. */
 export function departureOf(entry: Entry, nameOf: NameOf): { to: string | undefined; size?: string } {
 	const caller = entry.actor && `Token ${entry.actor}`;
 	switch (entry.type) {

@@ -5,7 +5,7 @@ import type { ParamsOf } from "../../rpc/types.ts";
 export const PAGE_ENTRIES = 25;
 
 type AreaOf<Type> = Type extends `${infer Area}.${string}` ? Area : never;
-/** Types or areas under their titles. The first is the default, and an empty one stands for all. */
+/** Entry types or areas by title. The first is the default, and an empty list means all. */
 export type Kinds = Readonly<Record<string, readonly (EntryType | AreaOf<EntryType>)[]>>;
 
 const EVENTS = {
@@ -17,7 +17,7 @@ const EVENTS = {
 	Node: ["node", "store", "backup", "log", "egress", "alert"],
 } satisfies Kinds;
 
-/** Calls are left out at first: the dashboard's own would bury the rest. */
+/** RPC calls are hidden by default, because the dashboard's own would bury everything else. */
 export const ALL_KINDS: Kinds = {
 	"All except RPC calls": Object.values(EVENTS).flat(),
 	All: [],
@@ -34,7 +34,7 @@ const DEPARTURES = {
 
 export const DEPARTURE_KINDS: Kinds = { All: Object.values(DEPARTURES).flat(), ...DEPARTURES };
 
-/** Asks for one entry more than a page, which tells whether there are older ones. */
+/** Requests one entry more than a page, to detect whether older ones exist. */
 export function selectionOf(query: URLSearchParams, kinds: Kinds): ParamsOf<"audit.entries"> {
 	const given = (name: string) => query.get(name)?.trim() || undefined;
 	const choices = Object.entries(kinds);

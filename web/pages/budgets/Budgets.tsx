@@ -19,7 +19,7 @@ export function Budgets({ path: [name] }: Route) {
 	);
 	const balances = balancesOf(tree.data?.accounts ?? [], ends.data?.accounts ?? [], Date.now());
 	const noForecast = <Failure error={tree.error ? undefined : ends.error} />;
-	// The forecast comes after the accounts. Until then a dash would say that no budget runs out.
+	// The forecast loads after the accounts. Until then, a dash would suggest that no budget runs out.
 	const withoutEnd = ends.data || ends.error ? MISSING : <span aria-busy="true">Loading…</span>;
 	if (name === undefined) {
 		return (

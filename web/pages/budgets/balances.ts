@@ -11,20 +11,20 @@ const STANDINGS = ["open", "low", "used_up", "expired", "frozen"] as const;
 export type Standing = (typeof STANDINGS)[number];
 
 const LOW_SHARE = 0.8;
-/** Hardly any budget ends at exactly its limit: the last charge that fits leaves a crumb. */
+/** A budget rarely ends exactly at its limit: the last charge that fits leaves a small remainder. */
 const USED_UP_SHARE = 0.99;
 
 export interface Balance extends Account {
-	/** The worst of this account and those above it: a charge has to fit them all. */
+	/** The worst status of this account and its ancestors, because a charge must fit them all. */
 	readonly standing: Standing;
-	/** Whose standing that is. */
+	/** The account that has this status. */
 	readonly limitedBy: string;
 	readonly exhaustedAt: string | undefined;
-	/** The account above whose limit is reached then; absent where it is this one's. */
+	/** The ancestor whose limit is reached first; absent if it is this account's own. */
 	readonly exhaustedIn?: string | undefined;
 }
 
-/** Of its limit, spent or set aside. */
+/** Returns the fraction of the limit that is spent or reserved. */
 export function shareUsed({ epsilon, epsilonRemaining }: Account): number {
 	return 1 - epsilonRemaining / epsilon;
 }
@@ -39,7 +39,7 @@ function standingOf(account: Account, nowMs: number): Standing {
 	return share >= USED_UP_SHARE ? "used_up" : share >= LOW_SHARE ? "low" : "open";
 }
 
-/** @param accounts each after the one above it */
+/** @param accounts ordered with parents before their children */
 export function balancesOf(
 	accounts: readonly Account[],
 	ends: ResultOf<"privacy.exhaustion">["accounts"],
@@ -55,7 +55,7 @@ export function balancesOf(
 			below = above, above = byName.get(above.parent)
 		) {
 			const standing = standingOf(above, nowMs);
-			// What siblings spend takes nothing from a reservation, nor from a set of other people.
+			// Siblings' spending affects neither a reservation nor an account over disjoint individuals.
 			const isApart = below.delegated || above.children === "disjoint";
 			if (isApart && (standing === "low" || standing === "used_up")) continue;
 			if (STANDINGS.indexOf(standing) > STANDINGS.indexOf(worst.standing))
@@ -66,13 +66,16 @@ export function balancesOf(
 	});
 }
 
-/** What one job or question took of one data set. */
+/** The cost of one job or query on one dataset. */
 export interface Expense extends Pick<ReportRow, "dataset" | "job" | "spender" | "purpose" | "lastAt"> {
-	/** One for each mechanism that was charged to that part of the records; infinite where none is proven. */
+	/** One epsilon per mechanism charged to each partition; infinite if there is no proven bound. */
 	readonly epsilons: Readonly<Record<ReportRow["partition"], number[]>>;
 }
 
-/** The latest first. Epsilons are never added: composition is less than their sum. */
+/**
+ * Groups report rows by job, newest first. Epsilons are never added, because their composition is less than
+ * their sum.
+ */
 export function expensesOf(rows: readonly ReportRow[]): Expense[] {
 	const expenses = new Map<string, Expense>();
 	for (const row of rows.toSorted((a, b) => b.lastAt.localeCompare(a.lastAt))) {
@@ -84,7 +87,7 @@ export function expensesOf(rows: readonly ReportRow[]): Expense[] {
 	return [...expenses.values()];
 }
 
-/** A data set's spent epsilon in its present period, by ascending milliseconds since 1970. */
+/** Returns a dataset's spent epsilon over its current period, by ascending Unix time in milliseconds. */
 export function courseOf({
 	charges,
 	period,
@@ -99,7 +102,10 @@ export function courseOf({
 
 type End = Pick<Balance, "exhaustedAt" | "exhaustedIn" | "period">;
 
-/** Whether it is forecast to be gone before a renewal helps. Its own renewal does nothing for an account above. */
+/**
+ * Whether the budget is forecast to run out before it renews. Its renewal does not help if an ancestor is the
+ * limit.
+ */
 export function runsOut({ exhaustedAt, exhaustedIn, period: { endsAt } }: End): boolean {
 	if (exhaustedAt === undefined) return false;
 	return exhaustedIn !== undefined || endsAt === undefined || exhaustedAt < endsAt;
@@ -115,10 +121,10 @@ export function endText(end: End, nowMs: number): string | undefined {
 	return days < 3650 ? `in ${Math.round(days / 365)} years` : "in over 10 years";
 }
 
-/** Keys of a journal record that say nothing to people. */
+/** Journal record keys that are not useful to display. */
 const INTERNAL = ["dealing", "weights", "provisional", "earlier"];
 
-/** @param change as `budget.show` has it: a record's type, a space, and the rest of it as JSON */
+/** @param change as `budget.show` returns it: the record's type, a space, and its other fields as JSON */
 export function changeText(change: string): string {
 	const space = change.indexOf(" ");
 	const { account = "", ...rest } = JSON.parse(change.slice(space));

@@ -25,7 +25,7 @@ import {
 	shareUsed,
 } from "./balances.ts";
 
-/** Local questions, and changes by other officers, come without an event. */
+/** Local queries and other officers' changes emit no event, so the page also polls. */
 export const WHEN_CHARGED = { on: ["job.round", "job.state"], everyMs: 15_000 };
 export const WINDOW_DAYS = 30;
 const FIRST_JOBS = 10;
@@ -143,7 +143,7 @@ const EXPENSE_COLUMNS: Column<Expense>[] = [
 	{
 		title: "Purpose",
 		value: (one) => one.purpose,
-		// What a node charges without a job has an id such as `query-…`.
+		// A charge without a job has an id such as `query-…`.
 		cell: ({ job, purpose = job.slice(0, 12) }) =>
 			job.includes("-") ? `Local ${purpose}` : <a href={href(["jobs", job])}>{purpose}</a>,
 	},
@@ -153,12 +153,15 @@ const EXPENSE_COLUMNS: Column<Expense>[] = [
 	{ title: "When", value: (one) => one.lastAt, cell: (one) => <Time at={one.lastAt} />, secondary: true },
 ];
 
-/** Of one account and all below it, or of all. Each row takes the tight accountant, so earlier ones come on request. */
+/**
+ * Spending of one account and its subaccounts, or of all. Each row runs the tight accountant, so older rows
+ * load on request.
+ */
 export function Spending({ account }: { readonly account?: string }) {
 	const [latestJobs, setLatestJobs] = useState(FIRST_JOBS);
 	const report = useQuery("budget.report", { account, latestJobs }, WHEN_CHARGED);
 	const jobs = report.data && new Set(report.data.rows.map(({ job }) => job)).size;
-	// While more are loaded the button stays, and keeps the focus.
+	// The button stays while more rows load, so that it keeps the focus.
 	const mayHaveMore = jobs === undefined ? latestJobs > FIRST_JOBS : jobs === latestJobs;
 	return (
 		<Section

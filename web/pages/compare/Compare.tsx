@@ -11,7 +11,7 @@ import { evaluatedRounds, headline, type Job, measuresIn } from "../jobs/rounds.
 import { differences } from "../jobs/settings.ts";
 import { useJobs } from "../jobs/useJobs.ts";
 
-/** As many as a chart has colours. */
+/** The number of chart colors. */
 const MAX_JOBS = 6;
 
 export function Compare({ query }: Route) {

@@ -20,7 +20,7 @@ import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { type Control, ControlDetail, type Law, provisionsOf, Verdict } from "./ControlDetail.tsx";
 
-/** What needs somebody comes first. */
+/** States that need action come first. */
 const STATES: readonly Control["state"][] = [
 	"check_failed",
 	"attestation_missing",

@@ -5,7 +5,10 @@ export function citedCount(ranges: Ranges): number {
 	return ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
 }
 
-/** Up to `count` indices, the newest first, after the `skipped` newest. Costs by ranges, however long they are. */
+/**
+ * Returns up to `count` indices, newest first, after skipping the `skipped` newest. The cost does not depend
+ * on the ranges' lengths.
+ */
 export function citedIndices(ranges: Ranges, skipped: number, count: number): number[] {
 	const indices: number[] = [];
 	let toSkip = skipped;

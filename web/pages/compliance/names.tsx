@@ -6,10 +6,10 @@ import { useOrganizations, useQuery } from "../../rpc/hooks.ts";
 export type WithNames = (text: string) => ComponentChildren;
 
 const SHORT_ID_LENGTH = 12;
-/** A peer id, or the beginning of a job's id. */
+/** Matches a peer id or a job id prefix. */
 const ID = /\b(12D3KooW\w{44}|[0-9a-f]{12})\b/;
 
-/** @returns what puts organizations' names, and links to jobs, in the place of the ids in a text */
+/** @returns a function that replaces the ids in a text with organization names and job links */
 export function useNames(): WithNames {
 	const organizationOf = useOrganizations();
 	const { jobs = [] } = useQuery("job.list", {}).data ?? {};

@@ -7,7 +7,10 @@ import { formatBytes, formatDuration } from "../../format.ts";
 import { answerCellText, answerTables } from "./answerTables.ts";
 import { type Job, linesOf, measuresIn, type Round, TRAFFIC, valueText } from "./rounds.ts";
 
-/** By the charter that the job names: who has left since keeps its name. Other text stays as it is. */
+/**
+ * Returns a lookup of organization names under the job's charter, so former members keep theirs. Other text
+ * is unchanged.
+ */
 export function namesIn({ participants }: Job): (peer: string | undefined) => string | undefined {
 	const names = new Map(participants.map(({ peer, organization }) => [peer, organization]));
 	return (peer) => peer && (names.get(peer) ?? peer);

@@ -24,7 +24,7 @@ export function Jobs({ path: [id], query }: Route) {
 	return id === undefined ? <JobList view={query.get("view") ?? "all"} /> : <JobPage key={id} id={id} />;
 }
 
-/** A node outside any federation has an empty list, and no error. */
+/** Loads the job list. A node outside any federation gets an empty list instead of an error. */
 export function useJobList() {
 	const load = async (signal: AbortSignal): Promise<Summary[]> => {
 		try {

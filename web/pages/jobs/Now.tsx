@@ -3,7 +3,7 @@ import { Loaded, Notice, Section, Status, Table } from "../../components/index.t
 import { formatDuration, formatState, formatWords } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 
-/** A member's answer to a step is no event. */
+/** A member's response to a step emits no event, so the status is polled. */
 const EVERY_MS = 1000;
 
 export function Now({ job }: { readonly job: string }) {

@@ -75,12 +75,12 @@ export function valueText({ of, format, noisy }: Measure, round: Round): string 
 	return (noisy?.interval(round) && noisy.text(round)) ?? format(of(round));
 }
 
-/** Those that any of the rounds has. */
+/** Returns the measures that at least one round has. */
 export function measuresIn(rounds: readonly Round[]): Measure[] {
 	return [...QUALITY, EPSILON, TRAFFIC].filter(({ of }) => rounds.some((round) => of(round) !== undefined));
 }
 
-/** Traffic over all rounds; of the others the latest value, since not every round evaluates. */
+/** Returns the total for traffic, and otherwise the latest value, since not every round evaluates. */
 export function headline(measure: Measure, rounds: readonly Round[]): string {
 	const known = rounds.filter((round) => measure.of(round) !== undefined);
 	if (measure === TRAFFIC) return measure.format(known.reduce((sum, round) => sum + measure.of(round)!, 0));
@@ -88,7 +88,7 @@ export function headline(measure: Measure, rounds: readonly Round[]): string {
 	return last === undefined ? MISSING : valueText(measure, last);
 }
 
-/** What to know of a {@link headline}. */
+/** Returns the note shown under a {@link headline}. */
 export function caveat(measure: Measure, job: Job): string | undefined {
 	const { promise, neighbours, finalEvaluation } = job;
 	if (measure === TRAFFIC) return "sent and received";
@@ -100,7 +100,7 @@ export function caveat(measure: Measure, job: Job): string | undefined {
 	return `${model}, ${lacksInterval(last) ? NO_INTERVAL : "95 % interval"}`;
 }
 
-/** Lines over all rounds in which any of them has a value. */
+/** Returns one chart line per job, over all rounds in which any job has a value. */
 export function linesOf(
 	measure: Measure,
 	jobs: readonly { readonly label: string; readonly history: readonly Round[] }[],

@@ -12,7 +12,7 @@ export function flattened(value: Spec, prefix = ""): [key: string, value: unknow
 	);
 }
 
-/** Without the description of its records, which may have thousands of columns. */
+/** Returns a job's settings without its schema, which may have thousands of columns. */
 export function settingsOf(spec: Spec): Map<string, string> {
 	const shown = flattened(spec).filter(([key]) => key !== "name" && !key.startsWith("data.description."));
 	shown.sort(([a], [b]) => a.localeCompare(b));
@@ -21,7 +21,7 @@ export function settingsOf(spec: Spec): Map<string, string> {
 	);
 }
 
-/** Keys in which the jobs differ, each with one value a job. */
+/** Returns the keys on which the jobs differ, with one value per job. */
 export function differences(specs: readonly Spec[]): { key: string; values: (string | undefined)[] }[] {
 	const all = specs.map(settingsOf);
 	return [...new Set(all.flatMap((settings) => [...settings.keys()]))]

@@ -66,7 +66,10 @@ export function Files({ model }: { readonly model: ResultOf<"model.show"> }) {
 	);
 }
 
-/** While a job trains, files of two rounds could otherwise be mixed. */
+/**
+ * Fetches a file and checks its hash. While a job is training, files from two rounds could otherwise be
+ * mixed.
+ */
 async function fetched({ name, path, sha256 }: Export["files"][number]) {
 	const content = await (await fetchFile(path)).arrayBuffer();
 	const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", content));

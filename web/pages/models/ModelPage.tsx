@@ -11,7 +11,7 @@ import { Estimate } from "./Estimate.tsx";
 import { Files } from "./Files.tsx";
 import { lossOf, scoreOf } from "./metrics.ts";
 
-/** Longer inner lists, of features, are folded. */
+/** Longer nested lists, such as features, start collapsed. */
 const MAX_UNFOLDED = 8;
 
 export function ModelPage({ job }: { readonly job: string }) {

@@ -4,7 +4,7 @@ export type Block =
 	| { readonly kind: "text"; readonly text: string }
 	| { readonly kind: "code"; readonly lines: string[] }
 	| { readonly kind: "list"; readonly items: { readonly text: string; readonly inner: string[] }[] }
-	/** The head first. */
+	/** The header row comes first. */
 	| { readonly kind: "table"; readonly rows: string[][] };
 
 export function cardSections(markdown: string): { readonly title: string; readonly blocks: Block[] }[] {
@@ -14,14 +14,14 @@ export function cardSections(markdown: string): { readonly title: string; readon
 		const before = open;
 		if (open?.kind === "code" && /^( {4}|$)/.test(line)) open.lines.push(line.slice(4));
 		else if (line.startsWith("##")) sections.push({ title: plain(line.replace(/^#+/, "")), blocks: [] });
-		// The page has the title, and pictures are among the files.
+		// The page shows the title, and images are available as downloads.
 		else open = /^($|# |!\[)/.test(line) ? undefined : withLine(open, line);
 		if (open !== undefined && open !== before) sections.at(-1)!.blocks.push(open);
 	}
 	return sections;
 }
 
-/** @returns the open block where the line goes on with it, or a new one */
+/** @returns the open block if the line continues it, or a new block */
 function withLine(open: Block | undefined, line: string): Block {
 	if (line.startsWith("    ")) return { kind: "code", lines: [line.slice(4)] };
 	if (line.startsWith("|")) {

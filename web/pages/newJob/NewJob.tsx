@@ -18,7 +18,7 @@ export function NewJob() {
 	const datasets = list.data?.datasets.map(({ name }) => name) ?? [];
 	const name = datasets.find((one) => one === typed["data.set"]) ?? datasets[0];
 	const shown = useQuery("data.show", name && (federation.data || federation.error) ? { name } : undefined);
-	// The form stays, with its focus, while another data set loads.
+	// Keep the form and its focus while another dataset loads.
 	const data = useLatest(shown.data);
 	const members = federation.data?.standing === "member" ? federation.data.members.length : 1;
 	const onType: OnType = (key, text) => setTyped((before) => withTyped(before, key, text));
@@ -51,7 +51,7 @@ function useLatest<T>(value: T | undefined): T | undefined {
 	return latest.current;
 }
 
-/** The last findings stay until there are new ones; `isCurrent` tells whether they are of this very file. */
+/** Keeps the last result until a new one arrives. `isCurrent` says whether it applies to this exact file. */
 function useCheck(file: string) {
 	const [settled, setSettled] = useState(file);
 	useEffect(() => {

@@ -9,9 +9,9 @@ import { type FormField, jobFile } from "./jobFile.ts";
 
 export interface Surroundings {
 	readonly dataset: Pick<ResultOf<"data.show">, "name" | "rows" | "columns" | "records">;
-	/** Names of all that are registered. */
+	/** The names of all registered datasets. */
 	readonly datasets: readonly string[];
-	/** Of the federation; 1 without one. */
+	/** The number of federation members; 1 without a federation. */
 	readonly members: number;
 }
 
@@ -56,7 +56,7 @@ class Form {
 		return this.#add({ type, key, label, hint, text: this.#typed[key] ?? String(suggested) });
 	}
 
-	/** The first value, unless another that is still on offer was chosen. */
+	/** Adds a select field. It defaults to the first value, unless another available one was chosen. */
 	choose(key: string, label: string, values: readonly string[], labelOf = formatWords): string {
 		const text = values.find((value) => value === this.#typed[key]) ?? values[0] ?? "";
 		return this.#add({ key, label, text, options: new Map(values.map((value) => [value, labelOf(value)])) });
@@ -88,7 +88,7 @@ export function formOf({ dataset, datasets, members }: Surroundings, typed: Type
 	return { groups: form.groups, fields, file: jobFile(fields, form.fixed) };
 }
 
-/** Bounds and edges that were typed for one column say nothing of another. */
+/** Updates a field. Changing the dataset or column clears the bounds and edges entered for the old one. */
 export function withTyped(typed: Typed, key: string, text: string): Typed {
 	const { "query.bounds": _bounds, "query.by.edges": _edges, ...others } = typed;
 	return { ...(key === "data.set" || key.endsWith(".column") ? others : typed), [key]: text };
@@ -192,7 +192,7 @@ function askQuery(form: Form, dataset: Surroundings["dataset"]): void {
 	askPrivacy(form, "query.privacy");
 }
 
-/** The label first; dates are left to the file. */
+/** Returns the columns that the form can query, label first. Date columns require editing the file. */
 function columnsOf({ records, columns }: Surroundings["dataset"]): QueriedColumn[] {
 	const { label, features } = records as DatasetSchema;
 	const found: QueriedColumn[] = [];

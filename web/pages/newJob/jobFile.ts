@@ -16,7 +16,10 @@ export interface FormField {
 
 type Tree = Map<string, Tree | string>;
 
-/** Empty fields are left out. @param fixed by dotted key: what the form does not ask */
+/**
+ * Builds the job file, omitting empty fields.
+ * @param fixed the values that the form does not ask for, by dotted key
+ */
 export function jobFile(
 	fields: readonly FormField[],
 	fixed: Readonly<Record<string, string | readonly string[]>>,
@@ -67,7 +70,7 @@ function numeral(text: string): string {
 	return Number.isFinite(Number(text)) ? String(Number(text)) : JSON.stringify(text);
 }
 
-/** The field that a problem's key is, lies in, or is the first one under. */
+/** Returns the field whose key equals or contains a problem's key, or the first field under that key. */
 export function fieldAt(fields: readonly FormField[], key: string | undefined): FormField | undefined {
 	if (key === undefined) return undefined;
 	return fields.find((field) => `${key}.`.startsWith(`${field.key}.`) || field.key.startsWith(`${key}.`));

@@ -29,7 +29,7 @@ import { formatOffset, useJobLinks } from "./parts.tsx";
 type Resources = ResultOf<"node.resources">;
 type NodeStatus = ResultOf<"node.status">;
 
-/** As the doctor and the alerts count. */
+/** The same unit that the doctor and the alerts use. */
 const GiB = 2 ** 30;
 const LIVE = { everyMs: 2_000 };
 const TONES = { failed: "bad", warning: "warning", ok: "good" } as const;

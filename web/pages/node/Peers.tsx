@@ -20,7 +20,7 @@ import { formatOffset } from "./parts.tsx";
 
 type Federation = ResultOf<"federation.show">;
 type Peer = ResultOf<"peer.list">["peers"][number];
-/** Of a member that has not connected since the start, only the charter knows. */
+/** A member that has not connected since startup is known only from the charter. */
 type Link = Partial<Peer> & Pick<Peer, "peer">;
 
 const CHANGES = { on: ["peer.", "federation."] };

@@ -2,19 +2,19 @@
 import type { ResultOf } from "../../rpc/types.ts";
 
 const KEPT_SAMPLES = 300;
-/** Over less, the processor's use is mostly that of answering. */
+/** Over a shorter interval, CPU use mostly reflects answering the request. */
 const MIN_STEP_MS = 500;
 
 export interface LoadSample {
 	readonly atMs: number;
 	readonly cpuSeconds: number;
-	/** In use since the sample before. */
+	/** The cores in use since the previous sample. */
 	readonly cores: number | undefined;
 	readonly runningTasks: number;
 	readonly waitingTasks: number;
 }
 
-/** Begins anew when the node has restarted or its clock was set back. */
+/** Appends a sample. Starts over if the node restarted or its clock was set back. */
 export function withSample(
 	samples: readonly LoadSample[],
 	{ clock, workers, process: { cpuSeconds } }: Omit<ResultOf<"node.resources">, "disk">,

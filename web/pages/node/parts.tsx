@@ -3,14 +3,14 @@ import { formatDuration, MISSING } from "../../format.ts";
 import { href } from "../../frame/route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 
-/** Less than a second may be the way there and back. */
+/** Formats a clock offset. Less than a second may just be network delay. */
 export function formatOffset(aheadMs: number | undefined): string {
 	if (aheadMs === undefined) return MISSING;
 	if (Math.abs(aheadMs) < 1000) return "In sync";
 	return `${formatDuration(Math.abs(aheadMs) / 1000)} ${aheadMs > 0 ? "ahead" : "behind"}`;
 }
 
-/** @returns what links to a job by its name; questions and tunings have an id, but no page */
+/** @returns a function that links to a job by name; local queries and tuning runs have an id but no page */
 export function useJobLinks() {
 	const { data } = useQuery("job.list", {}, { on: ["job.state"] });
 	return (job: string) => {

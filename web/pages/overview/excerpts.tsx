@@ -10,7 +10,7 @@ import { useJobColumns } from "../jobs/Jobs.tsx";
 
 const ROWS = 5;
 
-/** Those under way come first. */
+/** Active jobs come first. */
 export function LatestJobs({ jobs }: { readonly jobs: Query<ResultOf<"job.list">["jobs"]> }) {
 	const columns = useJobColumns();
 	return (
@@ -75,7 +75,7 @@ const MEMBER_COLUMNS: Column<Federation["members"][number]>[] = [
 	},
 ];
 
-/** Those out of reach come first. */
+/** Unreachable members come first. */
 export function Members({ federation }: { readonly federation: Query<Federation> }) {
 	return (
 		<Section title="Members">

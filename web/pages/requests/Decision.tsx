@@ -51,7 +51,7 @@ export const KINDS: Readonly<Record<Request["kind"], Kind>> = {
 	},
 };
 
-/** For the list to confirm: the request itself has left it. */
+/** The confirmation shown on the list, from which the decided request has disappeared. */
 export const lastDecision = signal<string | undefined>(undefined);
 
 export function Decision({ request }: { readonly request: Request }) {

@@ -3,7 +3,7 @@ import { Facts, Loaded, Notice, Section, Table } from "../../components/index.ts
 import { formatCount } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 
-/** Nothing for a job that compares no keys here. */
+/** Renders nothing for a job that compares no keys on this node. */
 export function KeyReport({ job }: { readonly job: string }) {
 	const query = useQuery("job.keys", { job }, { once: true });
 	const keys = query.data?.keys;

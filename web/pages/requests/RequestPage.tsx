@@ -160,7 +160,7 @@ function Decisions({ decisions }: Pick<Request, "decisions">) {
 	);
 }
 
-/** Nothing for a job that trains no model. */
+/** Renders nothing for a job that trains no model. */
 function Utility({ id }: { readonly id: string }) {
 	const query = useQuery("inbox.forecast", { request: id }, { once: true });
 	const { forecast, noForecast } = query.data ?? {};

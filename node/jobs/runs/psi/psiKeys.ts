@@ -20,33 +20,33 @@ import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { type ListedHere, PsiFiles, putInPlace } from "./psiFiles.ts";
 
-/** Chunks, for all worker threads. */
+/** The number of chunks that are blinded concurrently across the worker threads. */
 const BLINDED_AT_ONCE = 8;
 
-/** What is the same for all tasks of a job. */
+/** The settings shared by all tasks of a job. */
 export interface KeySetting {
-	/** Of this organization among those that are compared. */
+	/** This organization's index among the parties. */
 	readonly place: number;
-	/** The organizations that are told the result. */
+	/** Which of the organizations learn the result. */
 	readonly told: { readonly self: boolean; readonly other: boolean };
 	readonly countsOnly: boolean;
-	/** Of the list, for whoever learns it. */
+	/** The path of the result file. */
 	readonly path: string;
 }
 
-/** Of two organizations. */
+/** The settings of two-party PSI. */
 export interface PsiSetting extends KeySetting {
 	readonly other: PeerId;
 	/** Resolves when the other organization's list may be answered: see keyQuota.ts. */
 	count(list: QueriedList): Promise<void>;
-	/** Of the other organization's list. */
+	/** The maximum length of the other organization's list. */
 	readonly maximumKeys: number;
 }
 
-/** Of one job. */
+/** The state of one running job. */
 interface UnderWay {
 	readonly files: PsiFiles;
-	/** One draw of noise and one charge, however many exchanges there are. */
+	/** Noise is drawn and charged once, however many exchanges there are. */
 	listed?: Promise<ListedHere>;
 }
 
@@ -65,7 +65,7 @@ export class PsiKeys {
 		return this.#of(jobId).files;
 	}
 
-	/** What a crash has left of the job's exchange. */
+	/** Returns the exchange that a crash interrupted, if any. */
 	async interrupted(jobId: string): Promise<InterruptedExchange | undefined> {
 		const underWay = this.#of(jobId);
 		const found = await underWay.files.interrupted();
@@ -73,7 +73,7 @@ export class PsiKeys {
 		return found?.exchange;
 	}
 
-	/** Lists own keys, and draws and charges their noise. */
+	/** Lists this organization's keys, and draws and charges their noise. */
 	async hash(job: ChargedJob, setting: KeySetting): Promise<Extract<PsiTaskResult, { kind: "hashed" }>> {
 		const underWay = this.#of(job.jobId);
 		const { files } = underWay;
@@ -82,19 +82,19 @@ export class PsiKeys {
 		return { kind: "hashed", keys, attempt };
 	}
 
-	/** Numbers of the chunks of own keys, once they are listed. */
+	/** Returns the chunk numbers of this organization's key list. */
 	async chunksOf(jobId: string): Promise<readonly number[]> {
 		const { keys } = await (this.#of(jobId).listed as Promise<ListedHere>);
 		return Array.from({ length: Math.ceil(keys / CHUNK_KEYS) }, (_, chunk) => chunk);
 	}
 
-	/** A chunk of own keys as the other organization sees them. */
+	/** Blinds one chunk of this organization's keys. */
 	async blinded(job: ChargedJob, files: PsiFiles, chunk: number, blind: Uint8Array): Promise<Uint8Array> {
 		const hashes = await hashesFrom(files.keys, chunk * CHUNK_KEYS, CHUNK_KEYS);
 		return this.#atSite(job, "blind", { blind, hashes });
 	}
 
-	/** Blinds these chunks of own keys into a list; what it has already is not blinded again. */
+	/** Blinds chunks into a list, skipping those that it already has. */
 	async blindInto(
 		list: ChunkFile,
 		job: ChargedJob,
@@ -109,7 +109,10 @@ export class PsiKeys {
 		await Promise.all(Array.from({ length: BLINDED_AT_ONCE }, blindLeft));
 	}
 
-	/** @param common places of own keys, as {@link PlaceBits} has them */
+	/**
+	 * Produces the local result.
+	 * @param common the indices of the matching keys, as {@link PlaceBits}
+	 */
 	async learn(
 		job: ChargedJob,
 		{ countsOnly, path }: KeySetting,
@@ -139,12 +142,12 @@ export class PsiKeys {
 		return this.#site.charges.finalise(jobId, { round: 0, outcome: "released", attempt, survivors });
 	}
 
-	/** Charges that are final. */
+	/** Returns the job's final charges. */
 	finalCharges(jobId: string): readonly ChargeView[] {
 		return this.#site.charges.finalCharges(jobId, 0);
 	}
 
-	/** What is on the disk stays for the next run. */
+	/** Closes the job's files, which stay on disk for the next run. */
 	async close(jobId: string): Promise<void> {
 		const underWay = this.#underWay.get(jobId);
 		this.#underWay.delete(jobId);
@@ -159,7 +162,7 @@ export class PsiKeys {
 		return underWay;
 	}
 
-	/** Noise is paid for, durably, before anything leaves that depends on it. */
+	/** Charges for the noise, durably, before anything that depends on it leaves the node. */
 	async #list(job: ChargedJob, { place, told }: KeySetting, directory: string): Promise<ListedHere> {
 		const { jobId, plan } = job;
 		const noise = plan.planned as PsiPlan;

@@ -77,7 +77,7 @@ interface Work<Task, Result> {
 	execute(job: StartedJob, setting: PsiSetting, task: Task): Promise<Result>;
 }
 
-/** Who does the work: for keys that are multiplied, and for those that are transferred. */
+/** The task executors for each two-party protocol. */
 interface Suites {
 	readonly published: PublishedWork;
 	readonly points: PsiWork;
@@ -97,7 +97,7 @@ function comparedIn({ spec, participants }: StartedJob): readonly [PeerId, PeerI
 	);
 }
 
-/** @throws AlthingError `job.missing_participant` when one that the job names takes no part */
+/** @throws AlthingError `job.missing_participant` if a named organization is not a participant */
 export function requireParticipants(
 	named: readonly (string | undefined)[],
 	participants: readonly string[],
@@ -111,7 +111,9 @@ export function requireParticipants(
 		);
 }
 
-/** Of an organization whose records are not compared: it knows that others compare theirs, and hears nothing of it. */
+/**
+ * Returns the run of a participant whose records are not compared. It learns nothing but that the job exists.
+ */
 export function onlooker({ onEvent }: RunSurroundings): Run {
 	return {
 		round: 1,
@@ -130,7 +132,7 @@ class PsiRun extends ChannelRun {
 	protected readonly channel: RunChannel;
 	readonly #setting: PsiSetting;
 	readonly #meter: KeyMeter;
-	/** Its end is on record. */
+	/** Whether the journal already recorded completion at startup. */
 	readonly #wasComplete: boolean;
 
 	/** @throws AlthingError `psi.bad_record` */
@@ -183,7 +185,7 @@ class PsiRun extends ChannelRun {
 			phaseTimeoutMs: spec.aggregation.phaseTimeoutMs,
 			random: randomBytes,
 			promises: job.records,
-			// The long list is on the disk anyway.
+			// A published list is cached on disk anyway.
 			interrupted: publishedBy === undefined ? interrupted : undefined,
 		};
 		const channelOf = <Task, Result>(machine: PairMachine<Task, Result>, work: Work<Task, Result>) =>
@@ -229,7 +231,7 @@ class PsiRun extends ChannelRun {
 		return { ...this.#meter.view(), ...this.#answer() };
 	}
 
-	/** For this organization alone: how much is common, and where the list is. */
+	/** The local result: the size of the intersection and the path of its file. */
 	#answer(): RunView {
 		const { learned } = this.#machine;
 		if (learned === undefined) return {};
@@ -266,7 +268,7 @@ class PsiRun extends ChannelRun {
 		}
 	}
 
-	/** What everybody may know of it: that it took place. */
+	/** Reports the public outcome: only that the PSI took place. */
 	async #onCompared(): Promise<void> {
 		const { jobId, spec } = this.job;
 		const charges = await this.#keys.settle(jobId, this.#machine.attempt);
