@@ -22,11 +22,14 @@ Examples:
   althing psi --data patients --count --epsilon 1
   althing psi --data patients --sum visits --largest 20`;
 
+const PROTOCOLS = ["x25519", "oblivious_transfer", "ristretto255", "multi_party", "shares_of_zero"] as const;
+
 interface PsiOptions {
 	readonly data: string;
 	readonly with?: readonly string[];
 	readonly atLeast?: number;
 	readonly tell: "both" | "us" | "them";
+	readonly protocol?: (typeof PROTOCOLS)[number];
 	readonly published?: boolean;
 	readonly count?: boolean;
 	readonly sum?: string;
@@ -62,6 +65,12 @@ export function registerPsi(program: Command, bind: Bind): void {
 				new Option("--tell <who>", "who learns the intersection")
 					.choices(["both", "us", "them"])
 					.default("both"),
+			)
+			.addOption(
+				new Option(
+					"--protocol <name>",
+					"PSI protocol; by default, chosen from the number of parties and the charter (shares_of_zero is an alias of multi_party)",
+				).choices(PROTOCOLS),
 			)
 			.option(
 				"--published",
@@ -194,10 +203,13 @@ export function psiSpecOf(
 	const to = { both: compared, us: [own.peer], them: compared.slice(1) }[isPublished ? "us" : tell];
 	// If the charter assumes corrupt members, use the protocol with proofs of correct behavior.
 	const ofTwo = corruption > 0 && kind === "records" ? "ristretto255" : "x25519";
+	const usual = isPublished ? "published_set" : compared.length > 2 ? "shares_of_zero" : ofTwo;
+	// Nodes of earlier releases know multi-party PSI only by its stored name.
+	const chosen = options.protocol === "multi_party" ? "shares_of_zero" : options.protocol;
 	return {
 		name: "common-records",
 		technique: "psi",
-		protocol: isPublished ? "published_set" : compared.length > 2 ? "shares_of_zero" : ofTwo,
+		protocol: chosen ?? usual,
 		data: {
 			set: data,
 			from: compared,
@@ -220,6 +232,7 @@ export function psiSpecOf(
 
 /** Returns the first conflict among the options, if any. */
 function problemOf({
+	protocol,
 	published,
 	tell,
 	count,
@@ -228,6 +241,8 @@ function problemOf({
 	theirs,
 	epsilon,
 }: PsiOptions): { readonly option: string; readonly message: string } | undefined {
+	if (published === true && protocol !== undefined)
+		return { option: "--protocol", message: "--published has its own protocol. Leave out --protocol." };
 	if (published === true && (count === true || sum !== undefined || tell === "them"))
 		return {
 			option: "--published",

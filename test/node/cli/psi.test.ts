@@ -66,3 +66,18 @@ it("makes a job of the command's options", () => {
 			psiSpecOf({ delta: 1e-6, data: "p", tell: "both", ...(other ? { with: [other] } : {}) }, all),
 		).toThrow("Name one other organization by --with: Harbor");
 });
+
+it("uses the protocol that --protocol names, and stores multi_party as shares_of_zero", () => {
+	const options = { delta: 1e-6, data: "p", tell: "both" } as const;
+	expect(psiSpecOf({ ...options, protocol: "oblivious_transfer" }, two).protocol).toBe("oblivious_transfer");
+	for (const protocol of ["multi_party", "shares_of_zero"] as const)
+		expect(checkAnyJob(psiSpecOf({ ...options, protocol }, two))).toMatchObject({
+			protocol: "shares_of_zero",
+		});
+	expect(() => checkAnyJob(psiSpecOf({ ...options, protocol: "multi_party", count: true }, two))).toThrow(
+		"requires x25519",
+	);
+	expect(() => psiSpecOf({ ...options, protocol: "x25519", published: true }, two)).toThrow(
+		"Leave out --protocol",
+	);
+});
