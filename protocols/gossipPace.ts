@@ -12,10 +12,9 @@ export class GossipPace {
 	#turnsSinceNews = 0;
 
 	/**
-	 * Takes a turn.
-	 * @param draw gives peers for a turn at full pace, in random order
-	 * @param version of this node's state; undefined while it is unsettled
-	 * @returns those to tell now
+	 * Returns the peers to contact in this turn.
+	 * @param draw returns the peers for a full-rate turn, in random order
+	 * @param version this node's state version; undefined while changes are pending
 	 */
 	turn<Peer>(draw: () => readonly Peer[], version: number | undefined): readonly Peer[] {
 		this.#turnsSinceNews = version !== undefined && version === this.#version ? this.#turnsSinceNews + 1 : 0;

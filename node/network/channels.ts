@@ -12,8 +12,8 @@ const NAME = /^[A-Za-z0-9][A-Za-z0-9._:-]*(\/[A-Za-z0-9._:-]+)*$/;
 const MAX_NAME_BYTES = 200;
 
 /**
- * Refuses names that could not be told apart or written on the wire: `/`-separated parts
- * of letters, digits and `._:-`, at most 200 bytes. Throws `network.bad_name`.
+ * Checks that a name has `/`-separated parts of letters, digits and `._:-`, and at most 200 bytes.
+ * @throws AlthingError `network.bad_name`
  */
 export function checkName(name: string): void {
 	if (name.length > MAX_NAME_BYTES || !NAME.test(name)) {

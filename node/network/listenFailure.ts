@@ -2,8 +2,8 @@
 import { networkInterfaces } from "node:os";
 
 /**
- * Why the system does not let a program listen, and what to configure instead; undefined for reasons of other kinds.
- * @param code of the system's error
+ * Explains a listen error and what to configure instead, or returns undefined for other errors.
+ * @param code the system error code
  */
 export function whyNotListening(code: string | undefined): string | undefined {
 	if (code === "EADDRNOTAVAIL") {

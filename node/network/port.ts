@@ -30,7 +30,7 @@ export type AnnouncementHandler = (from: PeerId, body: Uint8Array) => void;
 /** Two nodes cannot work together because one runs a release whose protocols are older. */
 export interface UpgradeNeeded {
 	readonly who: "peer" | "self";
-	/** What the newer of the two runs, e.g. `althing 0.2.0`: that or a later release is needed. */
+	/** The minimum release needed, which is the one that the newer node runs, e.g. `althing 0.2.0`. */
 	readonly to: string;
 }
 
@@ -46,7 +46,7 @@ export interface PeerState {
 	readonly bytesOut: number;
 	/** Name and version of the software that the peer runs, once it has said so. */
 	readonly software?: string | undefined;
-	/** Why there is no link though both are up. */
+	/** Set if a version mismatch prevents the link. */
 	readonly upgrade?: UpgradeNeeded | undefined;
 }
 

@@ -2,8 +2,8 @@
 import type { UpgradeNeeded } from "./port.ts";
 
 /**
- * One sentence for each release that somebody must upgrade to, this node's own first.
- * @param peers by the name to show; those without `upgrade` are left out
+ * Returns one sentence per required upgrade, this node's first.
+ * @param peers with their display names; those without `upgrade` are ignored
  */
 export function upgradeNotes(
 	peers: readonly { readonly name: string; readonly upgrade?: UpgradeNeeded | undefined }[],

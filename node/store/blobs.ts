@@ -39,12 +39,12 @@ const NONCE_BYTES = 12;
 /** Bytes encrypted or decrypted at a time, so that a large model does not block the event loop. */
 const PIECE_BYTES = 2 ** 20;
 const TEMPORARY = ".writing-";
-/** Behind the name of a file that does not open: kept for whoever wants to look into it. */
+/** The suffix of a blob that failed to decrypt. The file is kept for inspection. */
 const DAMAGED = ".damaged";
 
 /**
- * Blobs under `directory`, which is created; what an interrupted write left is removed.
- * @param onDamaged told the hash of each that is found damaged
+ * Opens the blob store in `directory`, creating it and removing interrupted writes.
+ * @param onDamaged called with the hash of each damaged blob
  */
 export async function openBlobs(
 	directory: string,
@@ -77,7 +77,7 @@ class FileBlobs implements Blobs {
 		const hash = toHex(hashOf(bytes));
 		const path = this.#pathOf(hash);
 		await this.#leaving.get(hash)?.catch(() => undefined);
-		// A file that is there may be damaged. Names are looked up at once: a thread would take ten times as long.
+		// An existing file may be damaged. The synchronous lookup is much faster than the thread pool.
 		if (existsSync(path) && (await this.#read(hash, NOTHING_KEPT)) !== undefined) return hash;
 		const temporary = join(this.#directory, `${TEMPORARY}${toHex(randomBytes(8))}`);
 		if (
@@ -116,7 +116,7 @@ class FileBlobs implements Blobs {
 		return this.#read(hash, KEPT);
 	}
 
-	/** @param into what the plaintext of a blob goes into */
+	/** @param into allocates the target for the plaintext */
 	async #read<Target extends Plaintext>(
 		hash: string,
 		into: (sizeBytes: number) => Target,
@@ -237,7 +237,7 @@ interface Plaintext {
 }
 
 const KEPT = (sizeBytes: number) => new Uint8Array(sizeBytes);
-/** For who wants to know whether a blob is whole, and nothing more. */
+/** Discards the plaintext, for integrity checks. */
 const NOTHING_KEPT = (): Plaintext => ({ set: () => undefined, fill: () => undefined });
 
 /** A file that was cut off leaves zeros. */

@@ -9,8 +9,9 @@ type Operation = { type: "put"; key: Bytes; value: Bytes } | { type: "del"; key:
 /** Separates collection and key; refused in both. */
 const SEPARATOR = "\u0000";
 /**
- * Where the index notes the last journal record it has seen; no collection has these names. The plain one is
- * what releases before the sealed one read: a flipped bit in it would accuse a whole journal of being cut.
+ * Keys under which the index stores the last journal sequence that it has seen. Older releases read the
+ * plaintext one. This release prefers the encrypted one, because a flipped bit would make an intact journal
+ * look truncated.
  */
 const HEAD = `${SEPARATOR}journal-head`;
 const SEALED_HEAD = "sealed-head";
@@ -18,10 +19,10 @@ const SEALED_HEAD = "sealed-head";
 /** Changes that level keeps as they came before it sorts them into tables, where a value is there once: by default 4 MiB, most of it outdated. */
 const LOG_BYTES = 2 ** 17;
 
-/** Entries that a scan asks level for at once. */
+/** The number of entries that a scan fetches per call. */
 const READ_TOGETHER = 256;
 
-/** What `level` has in Node, beside what it has everywhere. */
+/** The methods that `level` only has on Node. */
 interface Compacting {
 	compactRange(from: string, to: string): Promise<void>;
 }
@@ -135,9 +136,9 @@ export class SealedIndex {
 	}
 
 	/**
-	 * Moves what lies in level's log to its tables, durably: from there nothing is lost without a sign. Compacting
-	 * any range does it first; this one is empty.
-	 * @param sequence of the journal record up to which it has every change, even if the last one was long before
+	 * Durably moves LevelDB's log into its tables, where data cannot be lost silently. Compacting any range
+	 * does this, so the range is empty.
+	 * @param sequence the journal sequence up to which the index has every change
 	 */
 	async flush(sequence: number): Promise<void> {
 		await this.#write([], sequence);

@@ -43,7 +43,7 @@ export interface JournalRecord {
 	readonly body: Uint8Array;
 }
 
-/** What opening found and did. */
+/** The result of opening a journal. */
 export interface JournalRecovery {
 	readonly records: number;
 	/** Bytes of a torn, never acknowledged last write that were cut off; 0 normally. */
@@ -71,7 +71,7 @@ export interface Journal {
 	readonly failed: Promise<AlthingError>;
 	/** Sequence of the last acknowledged record, 0 when empty. */
 	readonly lastSequence: number;
-	/** Where the archive ends: whatever is appended from now on comes after it. */
+	/** The end of the archive. All future records come after it. */
 	readonly archived: ArchivePosition;
 	/**
 	 * Adds a record and resolves with its sequence once it is on the disk (fsync). Records
@@ -83,7 +83,7 @@ export interface Journal {
 	append(kind: string, body: Uint8Array, options?: AppendOptions): Promise<number>;
 	/** The acknowledged records in order, optionally of one kind; every link is checked again. */
 	replay(kind?: string): AsyncGenerator<JournalRecord, void>;
-	/** The same, many at once, from a place in the archive on; default from the first. */
+	/** Like `replay`, in batches, from an archive position or from the start. */
 	batches(after?: ArchivePosition): AsyncGenerator<readonly ArchivedRecord[], void>;
 	/** The same, each with its place. */
 	blocks(after?: ArchivePosition): AsyncGenerator<Block, void>;
@@ -117,7 +117,10 @@ interface Pending extends NewRecord, PromiseWithResolvers<number> {
 
 /** Most bytes joined into one write, so that a burst does not double its memory. */
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;
-/** Of lines in one record: summaries go by the number of records, so more would slow a start down. */
+/**
+ * The maximum size of joined lines. Summaries are triggered by record count, so larger records would slow
+ * startup.
+ */
 const JOINED_BYTES = 8 * 1024;
 const LINE_FEED = Uint8Array.of(10);
 /** More would hardly compress better, and less than a few dozen rounds worse. */
@@ -157,9 +160,9 @@ class ArchivingJournal implements Journal {
 	#file: JournalFile;
 	/** Size of the file from which its records are moved. */
 	#fullAt: number;
-	/** The summary, until whoever starts has taken the state: several parts look at it before. */
+	/** The cached summary. Several components read it before startup takes the state. */
 	#found: JournalSummary | undefined;
-	/** Whoever waits for the archive to grow: true when it had what it waits for. */
+	/** Callbacks that wait for the archive to grow. Each returns true when it is satisfied. */
 	#waiting: ((position: ArchivePosition) => boolean)[] = [];
 	#pending: Pending[] = [];
 	#writing: Promise<void> | undefined;

@@ -37,9 +37,9 @@ export interface ArchivedRecord {
 /** A position between two blocks. */
 export interface ArchivePosition {
 	readonly offset: number;
-	/** Of the last record before it; 0 at the start. */
+	/** The sequence of the preceding record, or 0 at the start. */
 	readonly sequence: number;
-	/** Of the last block before it; zeros at the start. */
+	/** The link of the preceding block, or zeros at the start. */
 	readonly link: Uint8Array;
 }
 

@@ -108,7 +108,7 @@ export class JournalFile {
 		return this.#end.offset;
 	}
 
-	/** Of the last record before the first one here. */
+	/** The sequence of the last record before this file. */
 	get sequenceBefore(): number {
 		return this.#start.sequence;
 	}
@@ -135,7 +135,7 @@ export class JournalFile {
 		this.#end = { offset, sequence, link };
 	}
 
-	/** The records that are here now, in order and many at once; every link is checked again. */
+	/** Yields this file's current records in batches, verifying every link. */
 	async *read(): AsyncGenerator<readonly ArchivedRecord[], void> {
 		const end = this.#end;
 		const release = this.hold();

@@ -21,11 +21,11 @@ import { corruptStore } from "./corruption.ts";
 
 export const FILE_HEADER_BYTES = 64;
 const FILE_HEADER_BYTES_1 = 40;
-/** Of any version: a shorter file was torn while it was created. */
+/** The smallest header of any version. A shorter file was torn during creation. */
 export const MIN_JOURNAL_BYTES = FILE_HEADER_BYTES_1;
 export const RECORD_HEADER_BYTES = 20;
 export const LINK_BYTES = 16;
-/** Largest body of one record: promises are small, and a reader allocates what a length says. */
+/** The maximum body size. It bounds what a reader allocates for a length field. */
 export const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const MAX_STORED_BYTES = MAX_BODY_BYTES + 255 + 64;
 const MAGIC = "ALTHJNL2";
@@ -34,9 +34,9 @@ const REPLACES = 1;
 
 export interface FileHeader {
 	readonly fileId: Uint8Array;
-	/** Of the first record in the file. */
+	/** The sequence of the file's first record. */
 	readonly firstSequence: number;
-	/** What the first record follows: the archive's last link, zeros where there is none. */
+	/** The archive's last link, or zeros if the archive is empty. */
 	readonly before: Uint8Array;
 }
 

@@ -13,7 +13,7 @@ import {
 	type RecordHeader,
 } from "./journalFormat.ts";
 
-/** A record as it lies in the file: its body is still sealed. */
+/** A record as stored, with its body still encrypted. */
 export interface StoredRecord {
 	readonly sequence: number;
 	readonly kind: string;
@@ -24,13 +24,13 @@ export interface StoredRecord {
 /** A place between two records. */
 export interface RecordPosition {
 	readonly offset: number;
-	/** Of the record before. */
+	/** The sequence of the preceding record. */
 	readonly sequence: number;
 	/** The checksum before, which the next one builds on. */
 	readonly link: Uint8Array;
 }
 
-/** Read at once: records are small, and a call to the system costs more than one of them. */
+/** Bytes per read, since a system call costs more than a small record. */
 const CHUNK_BYTES = 2 ** 20;
 const utf8 = new TextDecoder();
 
@@ -64,7 +64,7 @@ export async function* readRecords(
 			}
 			const { offset, sequence } = position;
 			if (found.problem === undefined) {
-				// The record goes on behind what was read, if anything is there.
+				// The record continues beyond this chunk, unless the file ends here.
 				if (records.length > 0 && chunkAt + chunk.length < endOffset) break;
 			} else if (!(await zerosFrom(file, offset, found.sizeBytes, endOffset)))
 				throw corrupt(path, offset, sequence + 1, found.problem);

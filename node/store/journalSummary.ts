@@ -31,9 +31,9 @@ const CHUNK_BYTES = 2 ** 22;
 
 /** The journal as a start needs it. */
 export interface JournalState {
-	/** By kind: the state that a condenser made of its earlier records. */
+	/** The condensed state of each kind's earlier records. */
 	readonly condensed: ReadonlyMap<string, unknown>;
-	/** By kind, in order: the records that count, after the state where there is one. */
+	/** Each kind's live records in order, following its condensed state if there is one. */
 	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
 }
 
@@ -95,9 +95,9 @@ export async function writeSummary(
 }
 
 /**
- * Takes further records into a state.
- * @param before nothing, or a summary
- * @param isLeftOut kinds that nobody asks for
+ * Applies further records to a state.
+ * @param before a summary, if there is one
+ * @param isLeftOut selects the kinds to omit
  */
 export async function stateAfter(
 	before: JournalState | undefined,
@@ -109,7 +109,7 @@ export async function stateAfter(
 	for await (const batch of batches) {
 		for (const { kind, body, replaces } of batch) {
 			if (isLeftOut(kind)) continue;
-			// Copied: it lies in a block, which would stay in memory with it.
+			// Copy it, because a view would keep the whole block in memory.
 			const own = body.slice();
 			const known = records.get(kind);
 			if (replaces) condensed.delete(kind);

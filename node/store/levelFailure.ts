@@ -4,7 +4,7 @@ export interface LevelFailure {
 	readonly reason: string;
 }
 
-/** What the system says of a disk rather than of the files on it. */
+/** Matches system errors that indicate a disk problem rather than damaged files. */
 const OF_THE_DISK =
 	/No space left|quota exceeded|Read-only file system|Permission denied|not permitted|Input\/output error|Too many open files|Cannot allocate/i;
 

@@ -55,7 +55,7 @@ export const MIGRATIONS: readonly Migration[] = [
 
 const WRITING = "migrating";
 const WHOLE = "migrated";
-/** Of records that are written together. */
+/** The size of one batch of rewritten records. */
 const BATCH_BYTES = 8 * 1024 * 1024;
 
 /** The open parts of a store that a migration reads, or writes. */

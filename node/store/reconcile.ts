@@ -139,7 +139,7 @@ function changeName(collection: string, key: string): string {
 	return `${collection}\u0000${key}`;
 }
 
-/** Of the journal record that an entry comes from; 0 for one of the index alone, undefined for a damaged one. */
+/** Returns an entry's journal sequence, 0 for an index-only entry, or undefined if it is damaged. */
 function sequenceOf(entry: IndexEntry): number | undefined {
 	try {
 		return entry.open().sequence;

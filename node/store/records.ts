@@ -87,7 +87,7 @@ export const modelSchema = z.strictObject({
 	createdAt: time,
 });
 
-/** Where the controls of one law stood for a job after it had ended. */
+/** The state of one law's controls for a finished job. */
 export const complianceRecordSchema = z.strictObject({
 	id,
 	jobId: id,

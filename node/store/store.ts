@@ -109,7 +109,7 @@ export interface StoreOptions {
 	 * Writes a summary of the journal up to a place in its archive; without it there are none.
 	 */
 	readonly summarise?: (journal: JournalLocation, to: ArchivePosition) => Promise<void>;
-	/** What leads from version 1 to the present one. */
+	/** The migrations from version 1 to the current version. */
 	readonly migrations?: readonly Migration[];
 }
 
@@ -117,8 +117,9 @@ export interface StoreOptions {
 const SUMMARISED_RECORDS = 4096;
 
 /**
- * Opens or creates the store under `directory` (created with mode 0700), and brings an older one to the present
- * version. Throws `store.corrupt`, `store.wrong_key`, `store.newer_version`, `store.locked`, `store.unreadable`.
+ * Opens or creates the store in `directory` (mode 0700), and migrates it to the current version.
+ * @throws AlthingError `store.corrupt`, `store.wrong_key`, `store.newer_version`, `store.locked`,
+ *   `store.unreadable`
  */
 export async function openStore(options: StoreOptions): Promise<Store> {
 	const { directory, key, migrations = MIGRATIONS } = options;
@@ -328,7 +329,7 @@ class JournaledStore implements Store {
 		return collection;
 	}
 
-	/** Goes on until the store is closed. */
+	/** Writes summaries as the archive grows, until the store is closed. */
 	async summariseAsItGrows(summarise: NonNullable<StoreOptions["summarise"]>): Promise<void> {
 		for (let last = (await this.journal.summary())?.position.sequence ?? 0; ; ) {
 			const position = await this.journal.archivedBeyond(last + SUMMARISED_RECORDS);

@@ -30,7 +30,7 @@ export async function versionIn(journal: Journal): Promise<number> {
 	return last === undefined ? 1 : recordSchema.parse(decodeCanonical(last)).version;
 }
 
-/** What `version.json` says; undefined when it is missing or damaged, which the journal makes good. */
+/** Returns the version in `version.json`, or undefined if the file is missing or damaged. */
 export async function statedVersion(directory: string): Promise<number | undefined> {
 	try {
 		return fileSchema.parse(JSON.parse(await readFile(join(directory, VERSION_FILE), "utf8"))).version;

@@ -85,7 +85,7 @@ export class JobAgreement {
 	readonly #reveals = new Map<PeerId, NonceReveal>();
 	/** By generation. */
 	readonly #starts: CertifiedStart[] = [];
-	/** Of the last start. */
+	/** The participants of the latest start. */
 	#participants: ReadonlySet<PeerId> = new Set();
 	/** On the next generation. */
 	#decision: StartDecision;
@@ -337,18 +337,18 @@ export class JobAgreement {
 		return this.#over || (this.#starts.length > 0 && this.#options.joinable === false);
 	}
 
-	/** Whether time changes anything: a start is to be decided, or known, or somebody is to hear of the job. */
+	/** Whether a timer is needed, because a start is pending or a member has not heard of the job. */
 	get #isWaiting(): boolean {
 		return this.isOpen && (!this.#isSettled || this.#unheard.length > 0);
 	}
 
-	/** The job runs, and nobody is known to want to join it. */
+	/** Whether the job is running with no known late joiner. */
 	get #isSettled(): boolean {
 		const isDeciding = this.#enoughSinceMs !== undefined || this.#decision.isUnderWay;
 		return this.#generation > 0 && !this.#isCandidate && !isDeciding;
 	}
 
-	/** Members in reach that may not have heard of the job: what they are told when they come may be lost. */
+	/** Reachable members that have not answered, and may have missed the proposal. */
 	get #unheard(): readonly PeerId[] {
 		return this.#others.filter((peer) => this.#alive.has(peer) && !this.#responses.has(peer));
 	}
@@ -399,7 +399,7 @@ export class JobAgreement {
 		}
 	}
 
-	/** Tells a member the starts that it lacks; or asks it for those that we lack. */
+	/** Sends a member the starts that it lacks, or requests those that we lack. */
 	#bringUp(out: Collector, peer: PeerId, generation: number): void {
 		for (const started of this.#starts.slice(generation)) out.send(peer, { kind: "start", ...started });
 		if (generation > this.#generation) this.#askForStarts(out, peer);
@@ -498,7 +498,7 @@ export class JobAgreement {
 		});
 	}
 
-	/** The next start with all that are ready, when everybody answered or had `gatherMs` to do so. */
+	/** Returns the next start with all ready members, once all have answered or `gatherMs` has passed. */
 	#nextStart(
 		accepted: readonly JobResponse[],
 		ready: JobStart["participants"],

@@ -21,9 +21,9 @@ export const proposalSchema = z.strictObject({
 	/** Canonical encoding of the resolved specification. */
 	spec: bytesUpTo(MAX_SPEC_BYTES),
 	submitter: peerId,
-	/** ISO 8601, for people. */
+	/** ISO 8601, for display. */
 	createdAt: z.string().max(40),
-	/** Tells two submissions of one specification apart. */
+	/** Distinguishes two submissions of the same specification. */
 	nonce: bytes(16),
 	signature: signatureBytes,
 });
@@ -37,7 +37,7 @@ export const responseSchema = z.strictObject({
 	/** Hash of the nonce that this member will reveal: its part of the job's beacon. */
 	commitment: hashBytes,
 	reason: z.string().max(500),
-	/** What the job's selection asks organizations to declare about themselves; for who accepts. */
+	/** The characteristics that the job's client selection asks an accepting member to declare. */
 	characteristics: characteristicsSchema.optional(),
 	/** The public size of the member's dataset in records, if it accepts a job whose plan depends on it. */
 	publicSize: z.int().min(0).optional(),
@@ -104,7 +104,7 @@ export const agreementMessageSchema = z.discriminatedUnion("kind", [
 		kind: z.literal("decision"),
 		generation,
 		message: decisionMessageSchema,
-		/** What the leader's value stands for. */
+		/** The content of the leader's value. */
 		start: startSchema.optional(),
 	}),
 	z.strictObject({
@@ -113,7 +113,7 @@ export const agreementMessageSchema = z.discriminatedUnion("kind", [
 		start: startSchema,
 		certificate: startCertificateSchema,
 	}),
-	/** The job is over for the sender: nobody joins it any more. */
+	/** The sender's job is over and accepts no more participants. */
 	z.strictObject({ kind: z.literal("over") }),
 	z.strictObject({ kind: z.literal("abort"), abort: abortSchema }),
 ]);
@@ -217,7 +217,7 @@ export function signReveal(
 	return { ...unsigned, signature: key.sign(revealBytes(scope, unsigned)) };
 }
 
-/** True when the reveal is its author's own; whether it opens a commitment is another question. */
+/** Whether the reveal is signed by its author. This does not check the commitment. */
 export function verifyReveal(scope: Scope, reveal: NonceReveal): boolean {
 	return verifySignature(reveal.peer, revealBytes(scope, reveal), reveal.signature);
 }
@@ -242,7 +242,7 @@ export function commitmentTo(jobId: string, peer: PeerId, nonce: Uint8Array): Ui
 	return hashFields("althing/job-nonce/1", jobId, peer, nonce);
 }
 
-/** What members decide on. */
+/** Returns the hash that consensus decides on. */
 export function startHash(start: JobStart): Uint8Array {
 	return hashFields("althing/job-start-content/1", encodeCanonical(start as never));
 }

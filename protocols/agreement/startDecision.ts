@@ -19,15 +19,15 @@ export interface StartDecisionOptions {
 	readonly generation: number;
 	/** The start of the generation before; undefined for the first. */
 	readonly before: JobStart | undefined;
-	/** What is to give the job's beacon; undefined while this member knows of no key. */
+	/** Identifies the key that provides the job's beacon, or returns undefined if none is known. */
 	readonly beaconKey?: (() => Uint8Array | undefined) | undefined;
 	/** How long the first leader may take. */
 	readonly patienceMs: number;
 	/** Timeouts are suspended without a reachable quorum, because no leader could make progress. */
 	readonly reachesQuorum: () => boolean;
-	/** What the journal holds of this decision, in order. */
+	/** This instance's write-ahead records, in order. */
 	readonly promises: readonly DecisionWriteAhead[];
-	/** What this member voted for in format 1, where a vote bound for ever. */
+	/** This member's irrevocable format 1 vote, if any. */
 	readonly oldVote?: JobStart | undefined;
 }
 
@@ -45,7 +45,7 @@ export class StartDecision {
 	readonly #pace: Pace;
 	/** Valid starts by hex of their hash. */
 	readonly #contents = new Map<string, JobStart>();
-	/** Of these, the ones in the journal. */
+	/** The hashes of the starts that are already in the journal. */
 	readonly #written = new Set<string>();
 	readonly #oldVote: string | undefined;
 	#offer: JobStart | undefined;
@@ -83,7 +83,7 @@ export class StartDecision {
 		});
 	}
 
-	/** Whether members have begun to vote, as far as this one knows: it goes on without waiting for answers. */
+	/** Whether voting is known to have begun. Consensus then continues without waiting for responses. */
 	get isUnderWay(): boolean {
 		return this.#decision.hasVoted || this.#decision.iteration > 0;
 	}
@@ -101,13 +101,13 @@ export class StartDecision {
 		return { generation: this.#options.generation, start, certificate };
 	}
 
-	/** What this member proposes from now on, where it leads. */
+	/** Sets the start that this member proposes when it leads. */
 	propose(start: JobStart, out: Collector): void {
 		this.#offer = start;
 		this.#decision.reconsider(this.#sink(out));
 	}
 
-	/** @param start what a proposed value stands for, as its sender says */
+	/** @param start the content of the proposed value, according to the sender */
 	receive(from: PeerId, message: DecisionMessage, start: JobStart | undefined, out: Collector): void {
 		this.#decision.receive(from, message, this.#sink(out));
 		if (start !== undefined) this.#learn(from, start, out);
@@ -121,7 +121,7 @@ export class StartDecision {
 		this.#pace.tick(this.#decision, this.#sink(out), nowMs);
 	}
 
-	/** Tells a member that came (back) how far the decision is. */
+	/** Sends the state of the instance to a member that has connected. */
 	introduce(peer: PeerId, out: Collector): void {
 		this.#decision.repeat(this.#sink(out), [peer]);
 	}

@@ -41,7 +41,7 @@ export const deadCertificateSchema = z.strictObject({
 	ballots: z.array(ballotSchema).max(2 * MAX_ELECTORATE),
 });
 
-/** What a voter signed. */
+/** Returns the bytes that a voter signed. */
 export function ballotBytes({ slot, value }: Pick<Ballot, "slot" | "value">): Uint8Array {
 	return encodeCanonical(["althing/ballot/1", slot.scope, slot.subject, slot.instance, slot.attempt, value]);
 }
@@ -52,7 +52,7 @@ export function verifyBallot({ members }: Pick<Electorate, "members">, ballot: B
 	return members.includes(voter) && verifySignature(voter, ballotBytes(ballot), signature);
 }
 
-/** True when a quorum of distinct members voted for this value in one attempt at the question. */
+/** Whether a quorum of distinct members voted for this value in one attempt of the slot. */
 export function isVotedFor(
 	electorate: Electorate,
 	{ slot, value, votes }: QuorumCertificate,

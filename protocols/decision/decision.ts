@@ -31,7 +31,7 @@ import {
 const MAX_ITERATIONS_AHEAD = 16;
 /** Certificates in one message, at most. */
 const CERTIFICATE_BYTES = 256 * 1024;
-/** Of some 200 bytes each; more travel in further messages. */
+/** The maximum number of statements per message, at about 200 bytes each. */
 const MAX_STATEMENTS_AT_ONCE = 1024;
 
 /**
@@ -52,7 +52,7 @@ export interface DecisionOptions {
 	readonly self: SigningKey;
 	readonly slot: Slot;
 	readonly electorate: Electorate;
-	/** By default q of all members. */
+	/** Defaults to a quorum of the whole electorate. */
 	readonly isQuorum?: QuorumRule | undefined;
 	/**
 	 * Returns an iteration's leader. It must be the same at every member and cover all members in any n
@@ -204,7 +204,7 @@ export class Decision {
 		return this.state.decided;
 	}
 
-	/** What was decided. */
+	/** The decided value. */
 	get value(): Uint8Array | undefined {
 		const statement = this.state.decided?.statement;
 		return statement && "value" in statement ? statement.value : undefined;
@@ -336,7 +336,7 @@ export class Decision {
 		return true;
 	}
 
-	/** @returns false for a statement that nobody of the electorate signed */
+	/** @returns false for a statement without a valid member signature */
 	#hear(signed: SignedStatement, from: PeerId, out: DecisionSink): boolean {
 		const { by, statement } = signed;
 		if (statement.iteration > this.iteration + MAX_ITERATIONS_AHEAD) return true;
@@ -429,7 +429,7 @@ export class Decision {
 		if (iteration > state.iteration) Object.assign(state, { iteration, repetitions: 0, paused: false });
 	}
 
-	/** What this member, leading, proposes now. */
+	/** Returns the value that this member proposes as leader. */
 	#proposal(): Uint8Array | undefined {
 		const { iteration, notarized, paused } = this.state;
 		const voted = this.#own(iteration).vote;

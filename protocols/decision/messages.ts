@@ -11,7 +11,7 @@ import {
 
 /** Iterations whose certificates travel together. */
 const MAX_CERTIFICATES = 128;
-/** Two iterations' statements of a federation that passes on everybody's fit twice. */
+/** Twice the statements that the largest electorate gossips for two iterations. */
 const MAX_STATEMENTS = 4096;
 
 export interface DecisionMessage {

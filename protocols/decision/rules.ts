@@ -6,7 +6,7 @@
 /** Names a value: the hex text of its hash. */
 type ValueKey = string;
 
-/** What a member has signed in one iteration. */
+/** A member's own statements in one iteration. */
 export interface Own {
 	readonly vote: ValueKey | undefined;
 	readonly skip: boolean;

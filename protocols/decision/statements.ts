@@ -19,14 +19,14 @@ import type { QuorumRule } from "./electorate.ts";
 export interface Slot {
 	/** Federation id (hex). */
 	readonly scope: string;
-	/** What kind of thing is decided: `charter`, `start`, `step`, `root`. */
+	/** The kind of decision: `charter`, `start`, `step`, `root`. */
 	readonly subject: string;
-	/** Which one: a version number, `job/step`, ... */
+	/** Identifies the instance within its subject, e.g. a version number or `job/step`. */
 	readonly instance: string;
 }
 
 const SIGNATURE_BYTES = 64;
-/** Of the cohorts of a tree together: what fits into one message. */
+/** The maximum number of signers across all cohorts of a tree, limited by the message size. */
 const MAX_SIGNERS = 16_384;
 const iteration = z.int().min(0).max(1_000_000);
 

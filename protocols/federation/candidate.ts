@@ -9,7 +9,7 @@ import type { FederationMessage } from "./messages.ts";
 export type CandidateAnswer =
 	/** The request was granted by this chain. */
 	| { readonly kind: "granted"; readonly chain: CharterChain }
-	/** The chain goes on. */
+	/** More links are needed. */
 	| { readonly kind: "more"; readonly fromVersion: number }
 	| { readonly kind: "refused"; readonly code: string; readonly reason: string };
 
@@ -30,18 +30,18 @@ export class Candidate {
 	}
 
 	/**
-	 * Takes a message from anybody: a chain proves itself, from the federation id in the ticket on.
+	 * Handles a message from any peer. A chain is verified against the federation id in the ticket.
 	 * @throws AlthingError `federation.invalid_chain`
 	 */
 	receive(message: FederationMessage): CandidateAnswer | undefined {
 		const requestId = requestIdOf(this.request);
 		if (message.kind === "refusal" && message.requestId === requestId) {
-			// It asks every second; the same answer is told once.
+			// The candidate retries every second, so report each refusal only once.
 			if (message.code === this.#refusal) return undefined;
 			this.#refusal = message.code;
 			return { kind: "refused", code: message.code, reason: message.reason };
 		}
-		// Members tell their status to members alone: no need to wait for the next repetition of the request.
+		// Only members receive a status, so fetch the chain without waiting for the next retry.
 		if (message.kind === "status") return { kind: "more", fromVersion: (this.#chain?.head.version ?? 0) + 1 };
 		if (message.kind !== "chain") return undefined;
 		for (const link of message.links) {

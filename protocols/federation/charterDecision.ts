@@ -32,7 +32,7 @@ export interface CharterDecisionOptions {
 	readonly self: SigningKey;
 	/** The members of its newest version decide. */
 	readonly chain: CharterChain;
-	/** What this member wrote down about this version and later ones; what it writes down is added. */
+	/** This member's write-ahead records for this and later versions. New ones are appended. */
 	readonly journal: FederationWriteAhead[];
 	readonly verified: Verified;
 	/** This machine's wall clock, Unix time in ms. */
@@ -40,7 +40,7 @@ export interface CharterDecisionOptions {
 	readonly isLinked: (peer: PeerId) => boolean;
 	/** Whether enough members are linked now to decide. */
 	readonly isQuorumLinked: () => boolean;
-	/** Some of the linked members, drawn anew each time: everybody's statements are passed on to them. */
+	/** Returns a random sample of linked members, to which all statements are gossiped. */
 	readonly draw: () => readonly PeerId[];
 }
 
@@ -50,7 +50,7 @@ export class CharterDecision {
 	readonly #decision: Decision;
 	readonly #pace: Pace;
 	readonly #patience: Patience;
-	/** By hex charter hash; all checked. */
+	/** Validated proposals by hex charter hash. */
 	readonly #proposals = new Map<string, Proposal>();
 	readonly #earlier: EarlierVotes;
 	#offer: Proposal | undefined;
@@ -122,7 +122,7 @@ export class CharterDecision {
 		return charter && { charter, founding: null, certificate };
 	}
 
-	/** Whoever has finalized a value waits for the outcome, whatever earlier votes say. */
+	/** Whether this member has signed FINAL. It then waits for the decision and ignores legacy certificates. */
 	get hasFinalized(): boolean {
 		return [...this.#decision.state.own.values()].some(({ final }) => final !== undefined);
 	}
@@ -192,7 +192,7 @@ export class CharterDecision {
 		) as Uint8Array[];
 	}
 
-	/** What a value stands for, if it is known here. */
+	/** Returns the proposal with this hash, if it is known. */
 	proposalOf(value: Uint8Array): Proposal | undefined {
 		return this.#proposals.get(toHex(value));
 	}
@@ -202,7 +202,7 @@ export class CharterDecision {
 		this.#earlier.add(vote);
 	}
 
-	/** Tells a member that was just linked all that is known of the decision. */
+	/** Sends the state of the instance to a newly linked member. */
 	greet(out: Out, peer: PeerId): void {
 		if (this.isOpen) this.#decision.repeat(this.#sink(out), [peer]);
 	}

@@ -18,7 +18,7 @@ export const MAX_JOINS_PER_TICKET = 4;
 export const MAX_MOTIONS = 8;
 /** Most that can be open when every member of the largest federation fills its places; a status names all. */
 export const MAX_OPEN_REQUESTS = (MIN_JOIN_PLACES + MAX_MOTIONS + 1) * MAX_MEMBERS;
-/** New requests of one member, or by its invitations, in an hour: each is written to everybody's disk. */
+/** The hourly limit on a member's new requests, and separately on those from its invitations. */
 export const HOURLY_REQUESTS = 256;
 /** Members asked for news in one gossip period. */
 export const GOSSIP_FANOUT = 3;
@@ -32,7 +32,7 @@ export const GATHER_QUIET_MS = 300;
 export const GATHER_EXPECTING_MS = 1_500;
 /** The maximum total wait for a batch. */
 export const GATHER_MS = 4_000;
-/** How long a new ticket is a sign that somebody is about to ask. */
+/** How long after issuing a ticket a join request is expected. */
 export const INVITED_MS = 15_000;
 /** The initial leader timeout while a quorum is linked. */
 export const CHARTER_PATIENCE_MS = 30_000;

@@ -4,12 +4,12 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Fault } from "../contract.ts";
 import type { ChainLink, ForkProof } from "./charter/chain.ts";
 
-/** What a peer sent over its authenticated link; proves nothing to others. */
+/** Returns a fault for a message on a peer's authenticated link, which third parties cannot verify. */
 export function blame(peer: PeerId, code: string, what: string): Fault {
 	return { peer, code, message: `${peer} ${what}`.replace(/\.?$/, "."), proof: false };
 }
 
-/** Everybody whose signature stands under both sides of a fork. */
+/** Returns a fault for each member that signed both sides of a fork. */
 export function forkFaults({ version, links, suspects }: ForkProof): Fault[] {
 	// An honest member may finalize another value in a later iteration, when more than f corrupt ones say it may.
 	const proof = iterationOf(links[0]) === iterationOf(links[1]);

@@ -52,7 +52,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	readonly #random: RandomBytes;
 	readonly #unixMs: () => number;
 	readonly #approvals: Approvals;
-	/** What was written down, of decided versions no longer. */
+	/** The write-ahead records of undecided versions. */
 	#journal: FederationWriteAhead[];
 	readonly #pace = new GossipPace();
 	readonly #linked = new Set<PeerId>();

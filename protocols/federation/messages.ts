@@ -16,9 +16,9 @@ const version = z.int().min(1);
 export const federationMessageSchema = z.discriminatedUnion("kind", [
 	/** A change asked for; from its author or forwarded by a member. */
 	z.strictObject({ kind: z.literal("request"), request: changeRequestSchema }),
-	/** A member's opinion on a request, forwarded by anybody. */
+	/** A member's verdict on a request, which any member may forward. */
 	z.strictObject({ kind: z.literal("verdict"), verdict: verdictSchema }),
-	/** Tells a candidate why its request cannot be taken; a hint, not proof. */
+	/** Informs a candidate why its request was refused. It is advisory. */
 	z.strictObject({
 		kind: z.literal("refusal"),
 		requestId: federationIdText,
@@ -43,7 +43,7 @@ export const federationMessageSchema = z.discriminatedUnion("kind", [
 		version: z.int().min(0),
 		/** Hash of that version. */
 		charter: hashBytes,
-		/** Of each open request the hash, and a bit for each member, in the charter's order, that approved. */
+		/** Each pending request's hash, with a bitmap of its approvers in charter order. */
 		requests: z
 			.array(z.strictObject({ id: hashBytes, approvals: bytesUpTo(MAX_MEMBERS / 8) }))
 			.max(MAX_OPEN_REQUESTS),

@@ -10,18 +10,20 @@ import { proposalSchema } from "./version/proposal.ts";
 const version = z.int().min(1);
 
 const promiseSchema = z.discriminatedUnion("kind", [
-	/** Of the decision on a version: an own statement, or what was proven; with what a vote is for, if known. */
+	/** This member's statement or a certificate. A vote includes its proposal, if known. */
 	z.strictObject({
 		kind: z.literal("decision"),
 		version,
 		kept: keptSchema,
 		proposal: proposalSchema.optional(),
 	}),
-	/** What another member said about a version, while no quorum was linked. */
+	/** Another member's statement, received while no quorum was linked. */
 	z.strictObject({ kind: z.literal("heard"), version, signed: signedStatementSchema }),
-	/** When this member began to wait for an iteration's outcome, Unix time in ms: absence counts as waiting. */
+	/**
+	 * The Unix time in ms at which this member entered an iteration. Time offline counts toward the timeout.
+	 */
 	z.strictObject({ kind: z.literal("iteration"), version, iteration: z.int().min(0), sinceMs: z.int() }),
-	/** A request seen, so that it outlives a restart of everybody. */
+	/** A received request, kept so that it survives a restart of all members. */
 	z.strictObject({ kind: z.literal("request"), request: changeRequestSchema }),
 	/** This organization's opinion; another's, while no quorum was linked. */
 	z.strictObject({ kind: z.literal("verdict"), verdict: verdictSchema }),

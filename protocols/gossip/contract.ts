@@ -13,7 +13,7 @@ export interface GossipJobOptions {
 	/** The neighbors whose models this node averages, with their weights, in a fixed order. */
 	readonly neighbours: readonly { readonly peer: PeerId; readonly weight: number }[];
 	readonly rounds: number;
-	/** Of a released model. */
+	/** The size of a released model. */
 	readonly modelBytes: number;
 	/** How long an exchange waits for neighbours that are silent. */
 	readonly phaseTimeoutMs: number;
@@ -63,7 +63,7 @@ export type GossipTaskResult =
 			readonly farthest: number;
 	  };
 
-/** What a job tells its surroundings. */
+/** The events that a gossip job reports. */
 export type GossipOutput =
 	/** This round's model is persisted and sent, so its privacy budget is spent. */
 	| { readonly kind: "released"; readonly round: number }
@@ -71,7 +71,7 @@ export type GossipOutput =
 	| {
 			readonly kind: "round";
 			readonly round: number;
-			/** Whose models were taken. */
+			/** The neighbors whose models were averaged. */
 			readonly mixed: readonly PeerId[];
 			readonly released: boolean;
 			readonly farthest: number;
@@ -82,7 +82,7 @@ export type GossipOutput =
 	| { readonly kind: "skipped"; readonly from: number; readonly to: number }
 	/** No neighbour answers: the job waits, rather than spend budget alone. */
 	| { readonly kind: "isolated"; readonly round: number }
-	/** This node releases nothing in this round; it goes on taking its neighbours' models. */
+	/** This node releases nothing in this round, but still averages its neighbors' models. */
 	| { readonly kind: "withdrawn"; readonly round: number; readonly code: string; readonly reason: string }
 	| { readonly kind: "done"; readonly rounds: number };
 

@@ -20,7 +20,7 @@ import { type GossipMessage, type GossipSession, type ModelMessage, signModel } 
 import { Neighbourhood } from "./neighbourhood.ts";
 import { releases, standingIn, standsAt } from "./writeAhead.ts";
 
-/** How often what is missing is asked for again. */
+/** The interval at which missing models are requested again. */
 const TICK_MS = 2000;
 
 /** A model that this node has released, kept for neighbours that ask. */
@@ -43,9 +43,9 @@ export class GossipJob
 	#phase: Phase = "training";
 	/** Trained, not released yet. */
 	#trained: Uint8Array | undefined;
-	/** Of this round; undefined before the release, and when there is none. */
+	/** This round's released model, if any. */
 	#released: Released | undefined;
-	/** Of the round before, for a neighbour that is a round behind. */
+	/** The previous round's model, for a neighbor that is one round behind. */
 	#before: Released | undefined;
 	#metrics: Readonly<Record<string, number>> = {};
 	/** Neighbours whose models are being averaged; later ones are not among them. */
@@ -102,7 +102,7 @@ export class GossipJob
 		return out.effects();
 	}
 
-	/** The driver's view of the links: a neighbour that is back is told where we are. */
+	/** Updates a neighbor's link state. A neighbor that reconnects gets this node's position. */
 	connectivity(peer: PeerId, connected: boolean, _nowMs: number): Step {
 		if (!this.#neighbourhood.has(peer)) return {};
 		const out = this.#collector();
@@ -246,7 +246,7 @@ export class GossipJob
 		});
 	}
 
-	/** @throws AlthingError `gossip.mixing_failed`: without its own state this node cannot go on */
+	/** @throws AlthingError `gossip.mixing_failed`, because this node cannot continue without its state */
 	#afterMixing(out: Collector, result: GossipTaskResult | Error): void {
 		if (result instanceof Error || result.kind !== "mixed") {
 			throw new AlthingError(
@@ -315,7 +315,7 @@ export class GossipJob
 		out.output({ kind: "done", rounds: this.#round });
 	}
 
-	/** Where we are, and what we have released there. */
+	/** Sends this round's released model, or else this node's position. */
 	#show(out: Collector, peer: PeerId): void {
 		const { round, message, model } = this.#released ?? {};
 		if (round === this.#round && message !== undefined) out.send(peer, message, model);

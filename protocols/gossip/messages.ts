@@ -30,7 +30,7 @@ export function decodeGossipMessage(encoded: Uint8Array): GossipMessage {
 	return decodeMessageOf("gossip", gossipMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }
 
-/** What a signature is bound to beside round and model. */
+/** The context that a model's signature covers in addition to the round and hash. */
 export interface GossipSession {
 	readonly federationId: string;
 	readonly jobId: string;
@@ -56,7 +56,7 @@ export function signModel(
 	return { kind: "model", round: at, hash, signature: self.sign(signedBytes(session, at, hash)) };
 }
 
-/** Whether the peer signed this hash for this round; the blob is checked against the hash by whoever takes it. */
+/** Whether the peer signed this hash for this round. The caller checks the blob against the hash. */
 export function verifyModel(peer: PeerId, session: GossipSession, message: ModelMessage): boolean {
 	return verifySignature(peer, signedBytes(session, message.round, message.hash), message.signature);
 }

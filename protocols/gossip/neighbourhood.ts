@@ -61,9 +61,9 @@ export class Neighbourhood {
 	}
 
 	/**
-	 * Takes a neighbour's model if it is of this round or the next; an older one came too late, and a
-	 * later one only tells where its sender is.
-	 * @returns what is wrong with it, if anything
+	 * Stores a neighbor's model if it belongs to this round or the next. Other models only update the sender's
+	 * position.
+	 * @returns a fault if the model is invalid
 	 */
 	take(
 		from: PeerId,
@@ -138,7 +138,7 @@ export class Neighbourhood {
 	}
 }
 
-/** Not proven to anybody else. */
+/** Returns a fault that third parties cannot verify. */
 function fault(peer: PeerId, code: string, message: string): Fault {
 	return { peer, code, message, proof: false };
 }

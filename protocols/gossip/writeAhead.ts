@@ -32,7 +32,7 @@ export function decodeWriteAhead(record: Uint8Array): GossipWriteAhead {
 	});
 }
 
-/** Where the records leave a node: hashes of its state and of the model it has released in that round. */
+/** A node's recovered position: its round and the hashes of its state and released model. */
 export interface Standing {
 	readonly round: number;
 	/** Absent at the very start. */

@@ -29,7 +29,10 @@ export function equalLayerNorms(model: Model, norm: number): number[] {
 	return new Array<number>(layers).fill(norm / Math.sqrt(layers));
 }
 
-/** The layers (by index) that are clipped together: those with parameters, each by itself or all at once. */
+/**
+ * Returns the groups of layer indices that are clipped together: one group per layer with parameters, or one
+ * for all.
+ */
 export function clippingGroups(model: Model, mode: Clipping["mode"]): number[][] {
 	const layers = [...new Set(parameterLayout(model).map(({ layer }) => layer))];
 	return mode === "perLayer" ? layers.map((layer) => [layer]) : [layers];

@@ -58,7 +58,7 @@ function chainValues(layers: readonly Layer[], input: TensorShape): number {
 	);
 }
 
-/** What a layer's norms and sums need beside its output and error. */
+/** Returns the number of values that a layer's norms and sums need in addition to its output and error. */
 function gradientValues(layer: Layer, input: TensorShape, output: TensorShape): number {
 	switch (layer.kind) {
 		case "conv2d":

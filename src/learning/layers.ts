@@ -194,7 +194,7 @@ export type LayerOf<K extends LayerKind> = Extract<Layer, { kind: K }>;
 export type ActivationFunction = LayerOf<"activation">["function"];
 export type PoolingLayer = LayerOf<"maxPool2d"> | LayerOf<"averagePool2d">;
 
-/** Why a kind is not there, where the answer helps; otherwise the list of those that are. */
+/** Returns the error message for an unknown layer kind. */
 function explainKind(issue: {
 	readonly code?: string | undefined;
 	readonly input?: unknown;

@@ -9,7 +9,7 @@ import { descend } from "./vectors/passes.ts";
 export interface DescentRule {
 	/** Step size, > 0. */
 	readonly learningRate: number;
-	/** Heavy-ball momentum inside the site, in [0, 1); it begins anew with every round. 0 by default. */
+	/** Local heavy-ball momentum in [0, 1), reset every round. Defaults to 0. */
 	readonly momentum?: number;
 	/**
 	 * Adds weight (p - anchor) to the gradient, with weight >= 0. This is FedProx (Li et al. 2020,
@@ -62,9 +62,9 @@ export class Descent {
 }
 
 /**
- * How much of a gradient that stayed the same K steps would add up to, in learning rates: the norm of
- * FedNova's weights a (Wang et al. 2020, arXiv:2007.07481, section 4). K without momentum and without
- * a proximal term; by running the recurrences, which covers both together.
+ * Returns the total displacement, in learning rates, that K steps with a constant unit gradient would cause.
+ * This is the norm of FedNova's weights a (Wang et al. 2020, arXiv:2007.07481, section 4), and equals K
+ * without momentum or a proximal term.
  * @param steps K, a whole number >= 0
  */
 export function accumulatedSteps(

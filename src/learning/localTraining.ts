@@ -32,7 +32,7 @@ export interface LocalTrainingPlan extends DescentRule {
 	readonly mostSteps?: number;
 }
 
-/** What an epoch hands on: a batch, answered when its step is done. */
+/** Receives one batch of an epoch and resolves when its step is done. */
 export type TakeBatch = (batch: Batch) => Promise<void>;
 
 /**

@@ -27,8 +27,9 @@ export function exampleLoss(task: Task, logits: Float32Array, label: number): nu
 }
 
 /**
- * How good an answer is, in [0, 1]: whether it is correct, or for regression how near it is to the label, which both
- * lie in [-1, 1]. Of the same bounded influence on a sum as a correct answer, and finer than the loss, which squares.
+ * Scores a prediction in [0, 1]. Classification scores 1 if correct. Regression scores closeness to the
+ * label, where both are in [-1, 1]. The score has the same sensitivity as a count, and resolves small errors
+ * better than the squared loss.
  */
 export function exampleScore(task: Task, logits: Float32Array, label: number): number {
 	if (task !== "regression") return Number(isCorrect(task, logits, label));
@@ -55,8 +56,8 @@ export function isCorrect(task: Task, logits: Float32Array, label: number): bool
 }
 
 /**
- * What the model says, row after row: the value (regression), the probability of class 1 (binary)
- * or the probability of each class (multiclass).
+ * Returns row-major predictions: the value (regression), the probability of class 1 (binary) or the
+ * probability of each class (multiclass).
  */
 export function predictionsFromLogits(model: Model, logits: Float32Array): Float32Array {
 	switch (model.task) {

@@ -1,10 +1,9 @@
 /**
- * What is trained: a small, typed, serializable description of a network, the task it learns, the
- * layout of its parameters in one flat Float32Array, and their public initial value.
+ * Model descriptions: a network's layers and task, the layout of its parameters in one flat Float32Array, and
+ * their public initialization.
  *
- * A description is part of a signed job specification, so it is validated with hard bounds and has
- * one canonical hash. Everything here is a pure function of its arguments: every node computes the
- * same hash, the same layout and, bit for bit, the same initial parameters.
+ * A description is part of a signed job specification, so it has hard bounds and a canonical hash. All
+ * functions are pure, so every node computes the same hash, layout and bit-identical initial parameters.
  */
 
 import { z } from "zod";
@@ -38,8 +37,8 @@ export const modelSchema = z
 		/** Features of a record. */
 		inputs: z.int().min(0).max(MODEL_LIMITS.inputs),
 		/**
-		 * How they are arranged, row-major, where they are more than a vector: [height, width,
-		 * channels] of an image, [steps, features] of a sequence. Holds `inputs` values.
+		 * The row-major arrangement of the `inputs` values: [height, width, channels] for an image, or [steps,
+		 * features] for a sequence.
 		 */
 		inputShape: z.array(z.int().min(1).max(MODEL_LIMITS.inputs)).min(1).max(3).optional(),
 		layers: z.array(layerSchema).max(MODEL_LIMITS.layers),

@@ -149,7 +149,7 @@ function diverges(what: string, step: number): AlthingError {
 	});
 }
 
-/** By repeated multiplication: Math.pow is not exactly rounded, and engines differ in its last bits. */
+/** Uses repeated multiplication, because Math.pow is not exactly rounded and differs between engines. */
 function integerPower(base: number, exponent: number): number {
 	let power = 1;
 	for (let i = 0; i < exponent && power > 0; i++) power *= base;
@@ -198,7 +198,7 @@ export function optimizerStateParts({ step, velocity, squares }: OptimizerState)
 
 const CBOR_MAP = 0xa0;
 
-/** What canonical CBOR has before so many bytes: as before an integer, but for its type. */
+/** Returns the CBOR header of a byte string, which differs from an integer's only in its major type. */
 function byteStringHead(length: number): Uint8Array {
 	const head = encodeCanonical(length).slice();
 	head[0]! |= 0x40;

@@ -5,12 +5,12 @@ import { type Layer, type LayerOf, MODEL_LIMITS, type PoolingLayer } from "./lay
 /** [features] of a vector, [steps, features] of a sequence, [height, width, channels] of an image. */
 export type TensorShape = readonly [number] | readonly [number, number] | readonly [number, number, number];
 
-/** What of a model decides its shapes. */
+/** The parts of a model that determine its shapes. */
 export interface ShapedModel {
 	readonly inputs: number;
 	readonly inputShape?: readonly number[] | undefined;
 	readonly layers: readonly Layer[];
-	/** Of a network that another process computes: its parameters, by name and shape. */
+	/** The parameter names and shapes of a network that an external trainer computes. */
 	readonly tensors?: readonly (readonly [string, readonly number[]])[] | undefined;
 }
 
@@ -66,7 +66,7 @@ export function dropoutSizes(model: ShapedModel): number[] {
 	return sizes(model.layers, inputShapeOf(model));
 }
 
-/** How windows lie over an image. */
+/** The placement of windows on an image. */
 export interface Windows {
 	/** Window side: height, width. */
 	readonly size: readonly [number, number];

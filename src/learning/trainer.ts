@@ -44,7 +44,7 @@ export interface Evaluation {
 /** Do not modify an argument array until the returned promise settles. */
 export interface Trainer {
 	readonly parameterCount: number;
-	/** Which runtime computes. */
+	/** The runtime's name. */
 	readonly backend: string;
 	/**
 	 * Sum over the examples of their clipped gradients. An example whose gradient is not finite counts
@@ -126,7 +126,7 @@ export interface BackendDescription {
 	readonly note?: string;
 }
 
-/** Which backends work on this machine, each shown by running a gradient of a tiny model. */
+/** Reports which backends work on this machine, by computing a tiny model's gradient on each. */
 export async function describeBackends(): Promise<BackendDescription[]> {
 	const model: Model = {
 		inputs: 1,

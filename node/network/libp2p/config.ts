@@ -52,7 +52,7 @@ export async function createNode(
 		transports: [
 			tcp({ maxConnections: limits.maxConnections + 32, backlog: 64 }),
 			webSockets(),
-			// Needed to dial through a relay too; it reserves nothing unless told to (relay.use).
+			// Also needed to dial through a relay. It only makes reservations for relay.use.
 			circuitRelayTransport(),
 		],
 		// Noise alone: no plain-text fallback, on any transport.
@@ -75,8 +75,8 @@ export async function createNode(
 		],
 		connectionGater: gate.connectionGater(),
 		peerStore: {
-			// By default forgotten after an hour: a node that was off for a night would know no address of
-			// members that moved, and the DHT answers no question about a peer that is forgotten.
+			// The default of one hour would lose the addresses of moved members after a night offline,
+			// and the DHT does not answer queries about a forgotten peer.
 			maxAddressAge: 7 * DAY_MS,
 			maxPeerAge: 30 * DAY_MS,
 		},
@@ -87,7 +87,7 @@ export async function createNode(
 			maxConnections: limits.maxConnections,
 			// Default 5 per second and address: 7 of 12 simultaneous dials failed (measured).
 			inboundConnectionThreshold: limits.inboundConnectionsPerSecond,
-			// Global, default 10: a few silent sockets would shut everybody out (measured).
+			// The default of 10 is global, so a few idle sockets would block all inbound connections.
 			maxIncomingPendingConnections: 100,
 			inboundUpgradeTimeout: 5_000,
 			// See redial.ts (js-libp2p #3289).

@@ -105,13 +105,11 @@ export class Gate {
 	}
 
 	/**
-	 * A libp2p service, to be listed first, that puts the gate before the registrar.
+	 * Returns a libp2p service that wraps the registrar. It must be listed first.
 	 *
-	 * `libp2p.use(middleware)` sees streams alone, not who is told of a peer.
-	 *
-	 * Members' protocols learn of a peer only when it has answered our hello: before that it
-	 * may not know us as a member yet, would reset gossipsub's one outbound stream, and
-	 * gossipsub never opens a second.
+	 * `libp2p.use(middleware)` only sees streams, not peer notifications. Members-only protocols must not learn
+	 * of a peer before it accepts our hello. Until then it may not know us as a member and would reset
+	 * gossipsub's outbound stream, which gossipsub never reopens.
 	 */
 	service(): (components: { registrar: Registrar }) => object {
 		return ({ registrar }) => {
@@ -153,7 +151,7 @@ export class Gate {
 
 	#refuses(peer: PeerId, inbound: boolean): boolean {
 		if (this.#conduct.banned(peer)) return true;
-		// Only what strangers open counts: a node without a charter yet knows nobody.
+		// Only inbound connections count, because a node without a charter sees every peer as a stranger.
 		return inbound && this.#classify(peer) !== "member" && this.strangers() >= this.#maxStrangers;
 	}
 }

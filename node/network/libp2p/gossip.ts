@@ -13,8 +13,8 @@ import type { FederationNames } from "./wire/names.ts";
 export const MAX_GOSSIP_BYTES = 64 * MAX_ANNOUNCEMENT_BYTES;
 
 /**
- * One id per announcement, whoever relays it: relays and replays of one are dropped, while
- * its author may announce the same bytes again (a later one has another sequence number).
+ * Returns an id that is independent of the relay, so duplicates and replays are dropped. An author can
+ * announce the same bytes again, because the sequence number differs.
  */
 export function announcementId(message: Message): Uint8Array {
 	const hash = createHash("sha256").update(message.topic);

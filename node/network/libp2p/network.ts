@@ -48,7 +48,7 @@ const PATIENT_DIAL_MS = 6_000;
 const DIAL_WAIT_MS = 10_000;
 /** How long a broken payload waits for the link to come back before it fails. */
 const RELINK_MS = 10_000;
-/** So short a message has its payload in its frame, however many are under way. */
+/** Messages up to this size always carry their payload inline. */
 const ALWAYS_INLINE_BYTES = 64 * 1024;
 
 export interface NetworkStatus {
@@ -81,7 +81,7 @@ export class Libp2pNetwork implements Network {
 	readonly #sender: PayloadSender;
 	readonly #server: ControlServer;
 	readonly #redialer: Redialer;
-	/** Requests under way by peer: more than the peer answers at once wait here, not there. */
+	/** Limits concurrent requests per peer, so that the excess queues here rather than being refused. */
 	readonly #asking: PermitPool;
 	readonly #versions: PeerVersions;
 	/** Connections whose other end refused our hello for its version: asking again changes nothing. */
@@ -351,7 +351,7 @@ export class Libp2pNetwork implements Network {
 		try {
 			permit = await this.#asking.acquire(to, signal);
 			const { link, transfer } = await this.#prepare(to, packet, signal);
-			// Whoever is asked about its messages knows by then which of them arrived.
+			// Flush acknowledgments first, so that the peer knows which of its messages arrived.
 			this.#server.acknowledge(to);
 			const frame = await link.ask(FRAME.request, method, packet, transfer, signal);
 			if (frame.type !== FRAME.response) throw this.#refusal(to, frame);
@@ -429,7 +429,7 @@ export class Libp2pNetwork implements Network {
 		if (!this.#links.has(peer)) this.#redialer.poke(peer);
 	}
 
-	/** What `doctor` needs to know of the network. */
+	/** Returns the network's status for `doctor`. */
 	status(): NetworkStatus {
 		const addresses = this.addresses();
 		return {
@@ -487,7 +487,7 @@ export class Libp2pNetwork implements Network {
 		return this.#limits.payloadWaitMs + queueMs(blob.length) + transferDeadlineMs(blob.length);
 	}
 
-	/** The link to a peer, dialling once when there is none; at once unreachable while dials fail. */
+	/** Returns the link to a peer, dialing once if there is none. Fails immediately while dials are failing. */
 	async #reach(peer: PeerId, signal: AbortSignal): Promise<Link> {
 		const link = this.#links.get(peer);
 		if (link !== undefined) return link;
@@ -541,7 +541,7 @@ export class Libp2pNetwork implements Network {
 		this.#links.set(peer, link);
 		this.#versions.heard(peer, link.remote);
 		this.#options.log.info({ peer, charterVersion: link.remote.charterVersion }, "peer linked");
-		// Pruning spares tagged peers. Not KEEP_ALIVE: libp2p would try to reconnect by itself.
+		// Connection pruning spares tagged peers. KEEP_ALIVE would enable libp2p's own reconnection.
 		void this.#node?.peerStore
 			.merge(connection.remotePeer, { tags: { "althing-member": { value: 100 } } })
 			.catch(() => {});
@@ -581,7 +581,7 @@ export class Libp2pNetwork implements Network {
 				return connection;
 			},
 		);
-		// Its abort by a meeting is nobody's error.
+		// An inbound connection aborts the dial, which is not an error.
 		dial.catch(() => {});
 		try {
 			return await Promise.race([meanwhile, dial]);

@@ -32,11 +32,11 @@ export interface NetworkLimits {
 	readonly payloadPermits: number;
 	/** Their total size. A larger payload is received exclusively. */
 	readonly payloadMemoryBytes: number;
-	/** Of those, at most this many for one peer. */
+	/** The maximum number of those payloads per peer. */
 	readonly payloadPermitsPerPeer: number;
 	/** Control messages per second and member; bursts of five seconds' worth pass. */
 	readonly messagesPerSecond: number;
-	/** Requests of one peer being answered at once, and asked of one peer at once. */
+	/** The maximum number of concurrent requests per peer, in each direction. */
 	readonly maxConcurrentRequests: number;
 	/** All bytes of a member's connection per second; bursts of two seconds' worth pass. */
 	readonly memberBytesPerSecond: number;
@@ -57,7 +57,7 @@ export interface NetworkLimits {
 	readonly banMs: number;
 	/** Time within which a message must be acknowledged. */
 	readonly acknowledgeMs: number;
-	/** How long a payload waits for a permit of the receiver, a large one longer, and for its own message afterwards. */
+	/** How long a payload waits for a receiver's permit (longer if it is large), and then for its message. */
 	readonly payloadWaitMs: number;
 	/** Pause between two looks into the DHT while a member is unreachable. */
 	readonly discoveryIntervalMs: number;
@@ -94,7 +94,7 @@ export interface NetworkOptions {
 	readonly federationName: string;
 	/** Multiaddrs to listen on, e.g. `/ip4/0.0.0.0/tcp/4001`, `/ip4/0.0.0.0/tcp/4002/ws`. */
 	readonly listen: readonly string[];
-	/** Multiaddrs to tell others, when they differ from what the node sees of itself. */
+	/** Multiaddrs to advertise, if they differ from the listen addresses. */
 	readonly announce?: readonly string[];
 	/** Addresses of any node of the federation, with or without `/p2p/`. */
 	readonly bootstrap: readonly string[];
@@ -110,7 +110,7 @@ export interface NetworkOptions {
 	};
 	readonly log: NetworkLog;
 	readonly metrics?: Registry;
-	/** Told to peers in the hello. */
+	/** Sent to peers in the hello. */
 	readonly softwareVersion: string;
 	readonly charterVersion: () => number;
 }

@@ -45,7 +45,7 @@ export class JournalLog implements AuditLog {
 	/** These two count entries that are still on their way to the disk, too. */
 	readonly #tiles: Tile[];
 	#lastTile = new Frontier();
-	/** Of the entries that are on the disk. */
+	/** The Merkle tree of the durable entries. */
 	readonly #tree: TileTree;
 	/** The last of their leaves, which followers and checkpoints ask for again and again. */
 	readonly #recent: Uint8Array[] = [];
@@ -63,7 +63,7 @@ export class JournalLog implements AuditLog {
 	}
 
 	/**
-	 * @param earlierRecords for the first entry to tell, should the log begin now
+	 * @param earlierRecords recorded in the first entry if the log is new
 	 * @throws AlthingError `store.corrupt`
 	 */
 	static async open(journal: Journal, earlierRecords: number): Promise<JournalLog> {
@@ -85,7 +85,7 @@ export class JournalLog implements AuditLog {
 				if (entry.index !== this.size) throw this.#missing(this.size);
 				const hash = leafHash(leaf);
 				this.#place(entry, hash, after);
-				// Copied: it lies in a block, which would stay in memory with it.
+				// Copy it, because a view would keep the whole block in memory.
 				this.#acknowledge(new Uint8Array(leaf), hash);
 			}
 		}
@@ -226,7 +226,7 @@ function leavesIn(records: readonly JournalRecord[]): Uint8Array[] {
 	return records.flatMap(({ kind, body }) => (kind === ENTRY_KIND ? linesOf(body) : []));
 }
 
-/** Drawn many at once: a call to the system's generator takes as long as the rest of an entry. */
+/** Generates salts in bulk, because one CSPRNG call costs as much as the rest of an entry. */
 function* salts(): Generator<string, never> {
 	for (;;) {
 		const drawn = Buffer.from(randomBytes(TILE_ENTRIES * SALT_BYTES));
@@ -239,7 +239,9 @@ function tileOf(index: number): number {
 	return Math.floor(index / TILE_ENTRIES);
 }
 
-/** Of an own leaf: it was checked when it was written, and the journal vouches for it since. */
+/**
+ * Parses a local leaf without validation. It was validated when written, and the journal authenticates it.
+ */
 function entryOf(leaf: Uint8Array): Entry {
 	return JSON.parse(utf8.decode(leaf));
 }

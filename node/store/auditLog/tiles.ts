@@ -14,7 +14,7 @@ export const MARK_KIND = "audit-mark";
 export const TILE_HEIGHT = 8;
 export const TILE_ENTRIES = 2 ** TILE_HEIGHT;
 
-/** Enough of an id to tell most jobs apart, also after `tuning-`. */
+/** An id prefix of this length distinguishes most jobs, even after `tuning-`. */
 const JOB_CHARACTERS = 10;
 const MAX_JOBS = 32;
 

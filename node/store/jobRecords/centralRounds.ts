@@ -7,7 +7,7 @@ export const ALONE = "alone/";
 
 const releasedSchema = z.strictObject({
 	round: z.int().min(0),
-	/** Of several that a crash or a failure may have ended: the one that was released. */
+	/** The attempt that was released. Earlier ones may have crashed or failed. */
 	attempt: z.int().min(0),
 	/** Hex SHA-256 of the state after the round, which is among the blobs. */
 	state: z.string().regex(/^[0-9a-f]{64}$/),

@@ -62,12 +62,12 @@ export class Approvals {
 		return this.pending.prune(chain, this.#createdAt(chain));
 	}
 
-	/** Who was given this ticket may be about to ask. */
+	/** Notes that a ticket was issued, so a join request may follow. */
 	expect(ticket: Ticket, nowMs: number): void {
 		this.#gathering.invited(ticket, nowMs);
 	}
 
-	/** What is approved now begins to wait for others. */
+	/** Starts a new batching window. */
 	restartGathering(): void {
 		this.#gathering.restart();
 	}
@@ -153,12 +153,12 @@ export class Approvals {
 		return { charter: chain.successor(ripe, createdAt), approvals };
 	}
 
-	/** A request that is new here is written down, told to others and judged. */
+	/** Persists and forwards a new request, and applies the approval policy. */
 	#announce(out: Out, chain: CharterChain, from: PeerId, request: ChangeRequest, nowMs: number): void {
 		this.#gathering.news(nowMs);
 		if (request.change.kind === "join") this.#gathering.arrived(request.change.ticket);
 		out.persist(encodeWriteAhead({ kind: "request", request }));
-		// The first to hear of it tells everybody; whom it misses, gossip reaches.
+		// The first recipient broadcasts it, and gossip reaches the members that it misses.
 		if (from === request.author) out.sendAll(this.#others(chain), { kind: "request", request });
 		if (this.#options.policy.autoApprove(request)) this.judge(out, chain, requestIdOf(request), true, nowMs);
 		out.output({ kind: "pending", requests: this.pending.list(chain) });

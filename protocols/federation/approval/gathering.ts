@@ -14,7 +14,7 @@ export class Gathering {
 		this.#newsAtMs = nowMs;
 	}
 
-	/** Who was given a ticket just now may be about to use it. */
+	/** Notes that a ticket was issued, so a join request may follow. */
 	invited(ticket: Ticket, nowMs: number): void {
 		for (const [key, atMs] of this.#invited) if (nowMs - atMs > INVITED_MS) this.#invited.delete(key);
 		this.#invited.set(ticketKey(ticket), nowMs);
@@ -26,8 +26,8 @@ export class Gathering {
 	}
 
 	/**
-	 * For how many ms the requests that are approved now still wait for others; 0: propose them.
-	 * @param isIncomplete whether other requests wait for approvals
+	 * Returns the milliseconds to wait before proposing the approved requests.
+	 * @param isIncomplete whether other requests still need approvals
 	 */
 	remainingMs(isIncomplete: boolean, nowMs: number): number {
 		this.#beganAtMs ??= nowMs;
@@ -37,7 +37,7 @@ export class Gathering {
 		return Math.max(0, Math.min(this.#newsAtMs + quietMs, this.#beganAtMs + GATHER_MS) - nowMs);
 	}
 
-	/** The next version is another question. */
+	/** Starts a new batch for the next version. */
 	restart(): void {
 		this.#beganAtMs = undefined;
 	}

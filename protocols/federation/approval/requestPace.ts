@@ -5,7 +5,7 @@ import { HOURLY_REQUESTS } from "../constants.ts";
 const HOUR_MS = 3_600_000;
 
 export class RequestPace {
-	/** When the recent requests arrived, in ms, by who answers for them. */
+	/** Arrival times of recent requests in ms, by responsible member. */
 	readonly #recent = new Map<string, number[]>();
 
 	/** Counts a request, or answers false: there were too many of the kind. Its signatures have been checked. */

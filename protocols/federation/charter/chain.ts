@@ -44,9 +44,9 @@ import { type Ticket, ticketKey, verifyTicket } from "./ticket.ts";
 
 export const chainLinkSchema = z.strictObject({
 	charter: charterSchema,
-	/** Of version 1: the founder's signature over the charter's hash. */
+	/** The founder's signature on the charter's hash, in version 1 only. */
 	founding: signatureBytes.nullable(),
-	/** Of every later version: its decision, or the votes of one phase. */
+	/** The consensus or legacy certificate, in all later versions. */
 	certificate: z.union([certificateSchema, quorumCertificateSchema]).nullable(),
 });
 
@@ -161,7 +161,7 @@ export class CharterChain implements ChainHistory {
 		return (this.links.at(-1) as ChainLink).charter;
 	}
 
-	/** Who decides the next version. */
+	/** The members that decide the next version. */
 	get electorate(): Electorate {
 		return electorateOf(this.head);
 	}
@@ -297,7 +297,7 @@ export class CharterChain implements ChainHistory {
 		);
 	}
 
-	/** What is wrong with the certificate of a successor of this chain's head. */
+	/** Returns why the certificate of a successor is invalid, or undefined if it is valid. */
 	#certificateFlaw(link: ChainLink): string | undefined {
 		const { charter, certificate } = link;
 		if (certificate === null || link.founding !== null) return "it has no certificate";
@@ -318,7 +318,7 @@ export class CharterChain implements ChainHistory {
 		return isCertified(this.electorate.members, quorumOfAll(this.electorate), slot, certificate);
 	}
 
-	/** Nobody votes in one phase any more: such a certificate cannot follow a decision. */
+	/** A legacy certificate cannot follow a version that was decided by consensus. */
 	#isVotedFor(certificate: QuorumCertificate, slot: Slot, hash: Uint8Array): boolean {
 		const follows = this.head.version === 1 || isVoted(this.links.at(-1) as ChainLink);
 		return follows && isVotedFor(this.electorate, certificate, slot, hash);

@@ -17,7 +17,7 @@ const joinedVersion = z.int().min(1);
 const changeSchema = z.discriminatedUnion("kind", [
 	/** The author asks to be admitted. */
 	z.strictObject({ kind: z.literal("join"), ticket: ticketSchema, declaration: declarationSchema }),
-	/** The author leaves; needs nobody's approval. */
+	/** The author leaves, which needs no approval. */
 	z.strictObject({ kind: z.literal("leave"), joinedVersion }),
 	z.strictObject({
 		kind: z.literal("expel"),

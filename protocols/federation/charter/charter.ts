@@ -15,7 +15,7 @@ import { declarationSchema, federationName } from "./declaration.ts";
 import { MAX_MEMBERS, rulesSchema } from "./rules.ts";
 import { ticketKey } from "./ticket.ts";
 
-/** Changes that one version may bring: with a quorum's approvals of each they must fit one message. */
+/** The maximum number of changes per version. They must fit in one message with their approvals. */
 export const MAX_CHANGES = 16;
 
 const memberSchema = z.strictObject({
@@ -79,7 +79,7 @@ export function memberOf(charter: Charter, peer: PeerId): Member | undefined {
 	return charter.members.find((member) => member.peer === peer);
 }
 
-/** What of the chain's past decides whether a request may still be used. */
+/** The history needed to reject reused requests and tickets. */
 export interface ChainHistory {
 	readonly federationId: string;
 	readonly usedTickets: ReadonlySet<string>;

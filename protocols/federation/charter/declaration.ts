@@ -1,4 +1,4 @@
-/** What an organization says about itself when it founds or joins a federation. */
+/** The declaration that an organization makes when it creates or joins a federation. */
 import { multiaddr } from "@multiformats/multiaddr";
 import { z } from "zod";
 
@@ -26,9 +26,9 @@ export const addresses = z
 
 export const declarationSchema = z.strictObject({
 	organization: organizationName,
-	/** Declared data characteristics and software; nobody can check them, so nothing depends on them. */
+	/** Self-reported data characteristics and software. They are unverified, so nothing depends on them. */
 	declared: z.strictObject({
-		/** Training records the organization brings, about. */
+		/** The approximate number of training records. */
 		records: z.int().min(0).optional(),
 		/** Name and version of the node's software. */
 		software: z.string().max(64).optional(),

@@ -4,7 +4,7 @@ import { z } from "zod";
 /** Members a charter may have: a version names all of them. */
 export const MAX_MEMBERS = 256;
 
-/** What happens to a job with an exact disclosure, from the most lenient rule to the strictest. */
+/** The rules for jobs with an exact disclosure, from most lenient to strictest. */
 export const EXACT_DISCLOSURE_RULES = ["allow", "require_approval", "refuse"] as const;
 export type ExactDisclosureRule = (typeof EXACT_DISCLOSURE_RULES)[number];
 

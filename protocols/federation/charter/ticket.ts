@@ -51,7 +51,7 @@ export function issueTicket(
 	return parsed.data;
 }
 
-/** True when the inviter signed the ticket. Whether the inviter is a member is the chain's question. */
+/** Whether the inviter signed the ticket. The chain checks that the inviter is a member. */
 export function verifyTicket(ticket: Ticket): boolean {
 	const { signature, ...unsigned } = ticket;
 	return verifySignature(ticket.inviter, signedBytes(unsigned), signature);
@@ -92,7 +92,7 @@ export function parseTicket(text: string): Ticket {
 	return parsed.data;
 }
 
-/** Peers that the ticket tells to ask: its inviter, and every peer named in its addresses. */
+/** Returns the peers that a candidate contacts: the inviter and every peer in the ticket's addresses. */
 export function peersOf(ticket: Ticket): PeerId[] {
 	const named = ticket.addresses.flatMap((address) =>
 		multiaddr(address)

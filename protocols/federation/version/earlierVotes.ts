@@ -15,7 +15,7 @@ import { checkProposal, type Proposal, proposalSchema, type Verified } from "./p
 /** Attempts of one member that are looked at: honest ones rarely had a second. */
 const MAX_VOTES_OF_ONE = 4;
 
-/** As members wrote them down. */
+/** The stored form of a legacy vote. */
 export const earlierVotePromiseSchema = z.strictObject({
 	kind: z.literal("vote"),
 	ballot: ballotSchema,
@@ -77,8 +77,8 @@ export class EarlierVotes {
 	}
 
 	/**
-	 * What most members voted for, several if as many did: others may know of a certificate for it.
-	 * @param isEligible leaves out what cannot be decided now
+	 * Returns the proposals with the most votes, for which other members may hold a certificate.
+	 * @param isEligible excludes proposals that cannot be decided now
 	 */
 	favourites(isEligible: (charter: Charter) => boolean): Proposal[] {
 		const proposals = new Map(

@@ -6,7 +6,7 @@
  */
 import { ABSENCE_MS, AWAY_LEADER_MS, CHARTER_PATIENCE_MS, DECISION_TICK_MS } from "../constants.ts";
 
-/** What counts of the time between two looks: a member that was asleep has not heard anybody be silent. */
+/** The maximum time counted per tick, so that a suspended node does not time out on waking. */
 const MAX_PER_LOOK_MS = 3 * DECISION_TICK_MS;
 
 export interface IterationStart {
@@ -22,7 +22,7 @@ export class Patience {
 	#lookedMs: number | undefined;
 	#isLeaderLinked = true;
 
-	/** @param start what was written down last, after a restart */
+	/** @param start the last persisted start, after a restart */
 	constructor(start: IterationStart | undefined) {
 		this.#start = start;
 	}
@@ -51,7 +51,7 @@ export class Patience {
 
 	/** @param factor doubles with every iteration that this member lost patience with */
 	isOver(factor: number): boolean {
-		// Whoever is linked to a quorum but not to the leader need not wait for it as long.
+		// Use a shorter timeout for a leader that is not linked.
 		const patienceMs = this.#isLeaderLinked ? CHARTER_PATIENCE_MS : AWAY_LEADER_MS;
 		const absentMs = this.#unixMs - (this.#start?.sinceMs ?? this.#unixMs);
 		return this.#linkedMs >= patienceMs * factor || absentMs >= ABSENCE_MS * factor;

@@ -22,7 +22,7 @@ export const proposalSchema = z.strictObject({
 
 export type Proposal = z.infer<typeof proposalSchema>;
 
-/** Signatures that have been verified before: what members have told each other is not checked a second time. */
+/** Requests and verdicts whose signatures are already verified. */
 export interface Verified {
 	hasRequest(request: ChangeRequest): boolean;
 	hasVerdict(verdict: Verdict): boolean;
@@ -58,8 +58,8 @@ export function checkProposal(
 }
 
 /**
- * A proposal from this member's journal, with only the signed approvals that it needs. Earlier releases stored a
- * proposal as its leader sent it, and members blame whoever passes on a forged approval.
+ * Reduces a proposal from the journal to the valid approvals that it needs. Older releases stored proposals
+ * as received, and forwarding a forged approval counts as a fault.
  */
 export function restoredProposal(chain: CharterChain, { charter, approvals }: Proposal): Proposal {
 	const signed = approvals.filter(verifyVerdict);

@@ -7,7 +7,7 @@ import type { Model } from "../model.ts";
  * 512 rows.
  */
 const SIZES = [32, 64, 128, 256, 512] as const;
-/** Of large models a chunk holds fewer rows, down to one. */
+/** Chunk sizes for models that are too large for the usual ones. */
 const SMALLER = [16, 8, 4, 2, 1] as const;
 /** Bytes that the values of a chunk's step may take. */
 const MEMORY_BYTES = 48 * 2 ** 20;

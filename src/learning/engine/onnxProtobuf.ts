@@ -54,7 +54,7 @@ export interface OnnxNode {
 	readonly input: readonly string[];
 	readonly output: readonly string[];
 	readonly attribute: readonly OnnxAttribute[];
-	/** Of the operator; the standard's own without one. */
+	/** The operator's domain. Defaults to the ONNX standard domain. */
 	readonly domain?: string;
 	/** Runtimes quote it in their errors. */
 	readonly name?: string;

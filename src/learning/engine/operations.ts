@@ -64,7 +64,7 @@ export interface TensorOperations<T> {
 	slice(a: T, axis: number, start: number, length: number): T;
 	/** Zeros around images: rows above, columns left, rows below, columns right. */
 	padImage(a: T, padding: readonly [number, number, number, number]): T;
-	/** Of padded images, the pixel at one offset (row, column) of every window. */
+	/** Returns the pixel at one (row, column) offset of every window of padded images. */
 	windowPixels(a: T, windows: Windows, offset: readonly [number, number]): T;
 
 	/** Convolution of images (without kernel flip), kernel [height, width, channels, filters], bias [filters]. */
@@ -96,14 +96,14 @@ export type ImageSize = readonly [number, number, number];
 
 export interface Convolution {
 	readonly windows: Windows;
-	/** Of its input. */
+	/** The shape of the input. */
 	readonly shape: ImageSize;
 	readonly filters: number;
 }
 
 /** The values of a gradient are in an order of the backend's own: only their sum has to be put right. */
 export interface KernelGradients<T> {
-	/** Of every example, [rows, window values, filters] in size. */
+	/** Returns the per-example gradients, of size [rows, window values, filters]. */
 	each(): T;
 	/** Their sum. */
 	total(): T;
@@ -123,8 +123,8 @@ export interface Pooled<T> {
 }
 
 /**
- * What is compiled or run: the logits, the sum of the gradients, or the sum of the gradients with
- * each clipped in the way named. See programs.ts.
+ * The kind of program: logits, the gradient sum, or a clipped gradient sum in one of the clipping modes. See
+ * programs.ts.
  */
 export type ProgramKind = "logits" | "gradient" | "flat" | "perLayer" | "automatic";
 
@@ -157,7 +157,7 @@ export interface ProgramOutputs {
 
 /** Runs programs of one model. */
 export interface Backend {
-	/** Which runtime computes, for `doctor` and the model card. */
+	/** The runtime's name, for `doctor` and the model card. */
 	readonly name: string;
 	run(kind: ProgramKind, inputs: ProgramInputs): Promise<ProgramOutputs>;
 	dispose(): Promise<void>;

@@ -89,7 +89,7 @@ function lossGradient<T>(ops: TensorOperations<T>, model: Model, logits: T, labe
 	}
 }
 
-/** What each example's gradient of each layer is multiplied with, its weight included. */
+/** Returns each example's clipping factor for each layer, multiplied by the example's weight. */
 function clippingFactors<T>(
 	ops: TensorOperations<T>,
 	model: Model,

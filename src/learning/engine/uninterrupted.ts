@@ -8,7 +8,7 @@ import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 
 const KEY = "althing/uninterrupted";
 const ENDING = 1 << 30;
-/** Undefined in a thread that nobody terminates. */
+/** Undefined in a thread that is never terminated. */
 const own = getEnvironmentData(KEY) as Int32Array | undefined;
 
 /**

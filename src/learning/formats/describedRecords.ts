@@ -10,10 +10,10 @@ import type { Model } from "../model.ts";
 /** The part of a dataset schema that a model depends on. */
 export type DescribedRecords = Pick<DatasetSchema, "features" | "label">;
 
-/** As files carry it. */
+/** The form in which exported files store it. */
 export const describedRecordsSchema = z.strictObject({ features: featuresSchema, label: labelSchema });
 
-/** What each output of a model is, in their order. */
+/** Returns the names of a model's outputs, in order. */
 export function outputNames(
 	{ task }: Pick<Model, "task">,
 	{ label }: Pick<DescribedRecords, "label">,
@@ -26,7 +26,7 @@ export function outputNames(
 /** Under which a file's metadata have its records. */
 export const RECORDS_KEY = "althing.records";
 
-/** What a file says of its records and outputs: JSON texts by key. */
+/** Returns a file's metadata on its records and outputs, as JSON strings by key. */
 export function recordMetadata(
 	model: Pick<Model, "task">,
 	{ features, label }: DescribedRecords,
@@ -41,8 +41,8 @@ export function recordMetadata(
 const MAX_ROUNDING = 1e-4;
 
 /**
- * What a network must subtract from each column before float32 can hold it: the lower bound of a column whose bounds are
- * narrow for the size of their values, as with timestamps; 0 for all others.
+ * Returns the offset to subtract from each column before casting it to float32. It is the lower bound for a
+ * column whose range is narrow relative to its magnitude, such as timestamps, and otherwise 0.
  */
 export function offsetsOf({ features }: DescribedRecords): number[] {
 	return columnsOf(features).map((column) => {
@@ -53,7 +53,7 @@ export function offsetsOf({ features }: DescribedRecords): number[] {
 	});
 }
 
-/** How the outputs of a regression become values in the label's unit; undefined for classes. */
+/** Returns the affine map from a regression's output to the label's unit, or undefined for classification. */
 export function unitOf({
 	features,
 	label,

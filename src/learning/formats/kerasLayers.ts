@@ -90,7 +90,7 @@ function convolution(layer: LayerOf<"conv2d"> | LayerOf<"depthwiseConv2d">): Rec
 	};
 }
 
-/** What Keras calls a layer's weights. */
+/** Returns the Keras name of a layer's weights. */
 export function kerasWeightName(className: string, role: ParameterRole): string {
 	switch (role) {
 		case "kernel":
@@ -178,7 +178,7 @@ type ReadLayer = z.infer<typeof kerasLayerSchema>;
 /** Our layers, and the softmax that only a model's end may have. */
 export type ModelStep = Exclude<Layer, LayerOf<"residual">> | "softmax";
 
-/** What a layer of a file does, in our layers: none for an input, two where it has an activation of its own. */
+/** Converts a Keras layer to our layers: none for an input, and two if it has a fused activation. */
 export function fromKeras(layer: Exclude<ReadLayer, { class_name: "Add" }>): ModelStep[] {
 	switch (layer.class_name) {
 		case "InputLayer":

@@ -1,12 +1,12 @@
 /**
- * Models in the TensorFlow.js LayersModel format: `model.json` (a Keras topology and a weights
- * manifest) beside `weights.bin`; `tf.loadLayersModel` reads them.
+ * Exports the TensorFlow.js LayersModel format, which `tf.loadLayersModel` reads: `model.json` (a Keras
+ * topology and a weights manifest) and `weights.bin`.
  *
- * With a description of its records a model takes their codes, [batch, columns] (layersRecords.ts), and answers
- * in the label's unit. Without one, scaled features go in, shaped as the model takes them: [batch, features],
- * [batch, steps, features] or [batch, height, width, channels].
+ * Given a record schema, the model accepts codes of shape [batch, columns] (layersRecords.ts) and predicts in
+ * the label's unit. Otherwise it accepts scaled features of shape [batch, features], [batch, steps, features]
+ * or [batch, height, width, channels].
  *
- * A model of one chain is a Sequential; one with residual blocks is a graph of layers.
+ * A plain chain becomes a Sequential, and a model with residual blocks becomes a graph.
  */
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import { float32ToBytes } from "../littleEndian.ts";
@@ -98,7 +98,7 @@ function aroundModel(own: readonly Placed[], inputShape: TensorShape, records: D
 			config: { name, trainable: false, ...config },
 			inputs: [layers[i - 1]?.name ?? from],
 		}));
-	// Does nothing; says where the model begins, and with what, to those who go on training it.
+	// An identity layer that marks where the trainable model begins, and its input shape.
 	const boundary = {
 		name: INPUT,
 		class_name: "Activation",

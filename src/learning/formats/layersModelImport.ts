@@ -245,7 +245,10 @@ function parseModelJson(text: string): z.infer<typeof modelJsonSchema> {
 	throw invalid(`${issue?.path.join(".")}: ${issue?.message}`);
 }
 
-/** Training goes on from a model's own layers; those that we put around them for its records are left out. */
+/**
+ * Drops the encoding and decoding layers that export added, since training resumes from the model's own
+ * layers.
+ */
 function withoutRecords(key: string, value: unknown): unknown {
 	if (key !== "layers" || !Array.isArray(value)) return value;
 	return value.filter((layer) => !String(layer?.config?.name).startsWith(RECORDS));

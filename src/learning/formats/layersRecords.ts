@@ -37,7 +37,7 @@ interface Ramp {
 	readonly adds: readonly { readonly input: number; readonly times: number }[];
 }
 
-/** What the file says of its records, as `model.getUserDefinedMetadata()` has it. */
+/** Returns the record metadata that `model.getUserDefinedMetadata()` exposes. */
 export function recordCodes({ features }: DescribedRecords, outputs: readonly string[]): object {
 	return { columns: columnsOf(features), missing: MISSING, outputs };
 }
@@ -141,7 +141,7 @@ function dense(
 	]);
 }
 
-/** factor (value - offset), column by column: a normalization with public figures in place of a batch's. */
+/** Computes factor (value - offset) per column, as a batch normalization with fixed public statistics. */
 function affine(name: string, factor: readonly number[], offset: readonly number[]): LayerWithWeights {
 	const shape = [factor.length];
 	return layer(name, "BatchNormalization", { axis: -1, epsilon: 0, center: true, scale: true }, [

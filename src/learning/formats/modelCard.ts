@@ -10,9 +10,9 @@ import { modelHash, parameterCount, parametersHash, type Task } from "../model.t
 import type { TrainedModel } from "./trainedModel.ts";
 
 interface PrivacySpent {
-	/** Whose data set the budget belongs to. */
+	/** The owner of the dataset that the budget belongs to. */
 	readonly subject: string;
-	/** What neighbouring data sets differ by, e.g. "one record added or removed". */
+	/** The privacy unit by which neighboring datasets differ, e.g. "one record added or removed". */
 	readonly unit: string;
 	readonly epsilon: number;
 	readonly delta: number;
@@ -247,7 +247,7 @@ export function markdownTable(head: readonly string[], rows: readonly (readonly 
 	return [line(head), `|${head.map(() => "---|").join("")}`, ...rows.map(line)];
 }
 
-/** Anybody's text on one line, without markup. */
+/** Escapes untrusted text to a single line without markup. */
 export function escapeMarkdown(text: string): string {
 	return text.replace(/[\r\n]+/g, " ").replace(/[\\`*_{}[\]<>|#!]/g, "\\$&");
 }

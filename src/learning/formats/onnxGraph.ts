@@ -15,7 +15,7 @@ const RECURRENT_OPERATORS = { simple: "RNN", gru: "GRU", lstm: "LSTM" } as const
 
 /** Where the model's part of a graph begins and ends. */
 export interface ModelEnds {
-	/** What holds the features, [batch, inputs]. */
+	/** The name of the features tensor, [batch, inputs]. */
 	readonly input: string;
 	readonly output: string;
 }

@@ -20,7 +20,7 @@ import { type DescribedRecords, outputNames } from "./describedRecords.ts";
 import { writeCells } from "./onnxCells.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
-/** Of names within a graph whose inputs are named by people. */
+/** Prefixes internal names, so that they cannot collide with user-defined column names. */
 export const NAME_PREFIX = "althing.";
 
 /** Texts are read by operators that older runtimes lack. */

@@ -1,6 +1,6 @@
 /**
- * Where ONNX stores weights in another order than we do: convolution kernels as [filters, channels,
- * height, width], and recurrent gates in its own sequence, each transposed.
+ * Converts weights between our layout and ONNX's. ONNX stores convolution kernels as [filters, channels,
+ * height, width], and recurrent gates transposed and in a different order.
  */
 import type { Layer, LayerOf } from "../layers.ts";
 import type { Model, ParameterSlot } from "../model.ts";
@@ -38,9 +38,8 @@ export const FROM_CONVOLUTION_ORDER = [2, 3, 1, 0] as const;
 export const DEPTHWISE_ORDER = [2, 3, 0, 1] as const;
 
 /**
- * Of each place in ONNX's layout of a recurrent layer's kernel, recurrent kernel or bias, the place in
- * ours. Ours is [rows, gates x units] (rows 1 for a bias), ONNX's [1, gates x units, rows] with gates
- * in its own order.
+ * Maps each index in ONNX's layout of a recurrent kernel or bias to the index in ours. Ours is [rows, gates x
+ * units], with one row for a bias. ONNX's is [1, gates x units, rows], with its own gate order.
  */
 function gatePlaces(rows: number, { cell, units }: LayerOf<"recurrent">): number[] {
 	const width = GATE_ORDER[cell].length * units;

@@ -17,7 +17,7 @@ export class OnnxWriter {
 	readonly #prefix: string;
 	#values = 0;
 
-	/** @param prefix of every name within the graph, so that none is one of its inputs' */
+	/** @param prefix is added to every internal name to avoid collisions with input names */
 	constructor(operatorSet: number, prefix = "") {
 		this.operatorSet = operatorSet;
 		this.#prefix = prefix;

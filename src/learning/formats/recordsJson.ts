@@ -16,7 +16,7 @@ export type InputRule = { readonly name: string; readonly column: string } & (
 			readonly scaledTo: readonly [number, number];
 			/** Taken before it is clamped. */
 			readonly ifMissing?: number;
-			/** Of a column of yes or no: its texts, in any case unless the description lists them. */
+			/** The accepted spellings of a yes-no column, case-insensitive unless the schema lists them. */
 			readonly texts?: { readonly yes: readonly string[]; readonly no: readonly string[] };
 	  }
 	| { readonly oneIf: "missing" | { readonly equal: string } | { readonly noneOf: readonly string[] } }
@@ -28,7 +28,7 @@ export interface RecordsJson {
 	/** In the order of the model's outputs, after `outputFunction`. */
 	readonly outputs: readonly string[];
 	readonly outputFunction: (typeof OUTPUT_FUNCTION)[Model["task"]];
-	/** Of a regression: value = factor * output + offset, in the label's unit. */
+	/** For a regression: value = factor * output + offset, in the label's unit. */
 	readonly unit?: { readonly factor: number; readonly offset: number };
 }
 

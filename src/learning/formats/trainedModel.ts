@@ -9,7 +9,7 @@ export interface TrainedModel {
 	readonly parameters: Float32Array;
 }
 
-/** What the exported model applies to its logits, so that its output is a value or probabilities. */
+/** The function that an exported model applies to its logits. */
 export const OUTPUT_FUNCTION = {
 	regression: "linear",
 	binary: "sigmoid",

@@ -39,7 +39,7 @@ export function distance(model: Predictions, reference: Predictions): Distance {
 		: { outputDistance, disagreement: differing / rows, accuracyLost: lost / rows };
 }
 
-/** Of one record. */
+/** Returns the distances for one record. */
 export function distanceAt(
 	model: Predictions,
 	reference: Predictions,

@@ -20,7 +20,9 @@ export interface Measures<Figure = number> {
 	readonly accuracy?: Figure | undefined;
 	/** Area under the ROC curve; with more than two classes the mean of each against the rest. */
 	readonly auc?: Figure | undefined;
-	/** Of class 1; with more than two classes the mean over those that occur or are predicted. */
+	/**
+	 * The F1 score of class 1, or with more than two classes the mean over those that occur or are predicted.
+	 */
 	readonly f1?: Figure | undefined;
 	/** Expected calibration error in equal bins: of class 1, or with more classes of the most probable one. */
 	readonly calibrationError?: Figure | undefined;
@@ -30,7 +32,10 @@ export interface Measures<Figure = number> {
 	readonly r2?: Figure | undefined;
 }
 
-/** What is compared between groups or sites. The three rates are of groups, and of class 1 of two. */
+/**
+ * The metrics compared across groups or participants. The three rates apply to groups in binary
+ * classification.
+ */
 const COMPARED = [
 	"accuracy",
 	"positiveRate",
@@ -134,7 +139,7 @@ function errorsOf(tally: Tally, noiseVariance: number): Measures<Estimated> {
 	};
 }
 
-/** What rounding leaves of the variance of labels that are all one. */
+/** A variance below this is the rounding error of constant labels. */
 const NO_VARIANCE = 1e-12;
 
 /** R^2, from the ends of the intervals of error and variance; the latter's sampling is that of normal labels. */

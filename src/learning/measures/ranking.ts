@@ -22,7 +22,7 @@ export function rankedClasses(classes: number): number[] {
 	return classes === 2 ? [1] : [...Array(classes).keys()];
 }
 
-/** Half of the bins lie within so many log-odds of a guess. */
+/** Half of the bins are within this many log-odds of a uniform guess. */
 const MIDDLE_LOG_ODDS = 1.5;
 
 /** Bins are narrowest around a guess, 1 / classes, where the records of the classes mingle. */

@@ -3,10 +3,10 @@ import { AlthingError } from "../../../crypto/error.ts";
 
 export interface OverSeeds {
 	readonly mean: number;
-	/** Of one run; 0 where there is only one. */
+	/** The standard deviation of one run, or 0 for a single run. */
 	readonly standardDeviation: number;
 	readonly seeds: number;
-	/** For the mean of all possible runs; one run gives none. */
+	/** The confidence interval of the mean, or undefined for a single run. */
 	readonly interval: readonly [low: number, high: number] | undefined;
 }
 

@@ -12,13 +12,13 @@ export interface Estimated {
 
 /** Sums over records of a value v in [0, 1]; counts where v is 0 or 1. */
 export interface Share {
-	/** Of v. */
+	/** The sum of v. */
 	readonly yes: number;
-	/** Of 1 - v. */
+	/** The sum of 1 - v. */
 	readonly no: number;
-	/** Of v (1 - v): by so much the values vary less than zeros and ones would. */
+	/** The sum of v (1 - v), by which the variance falls short of that of zeros and ones. */
 	readonly between: number;
-	/** Of the independent noise in each of the sums. */
+	/** The variance of the independent noise in each sum. */
 	readonly noiseVariance: number;
 }
 

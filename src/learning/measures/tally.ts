@@ -12,11 +12,11 @@ import { type Predictions, predictedClass, probabilityOf } from "./predictions.t
 import { rankedClasses, type ScoreHistogram, scoreBin } from "./ranking.ts";
 import type { Share } from "./shares.ts";
 
-/** What is tallied: all of it public. */
+/** The public parameters of a tally. */
 export interface TallyShape {
 	/** 0 for a regression. */
 	readonly classes: number;
-	/** Of a regression's labels; an error counts as their width at most. [0, 1] for classes. */
+	/** The bounds of a regression's labels, whose width caps an error. [0, 1] for classification. */
 	readonly bounds: readonly [number, number];
 	readonly scoreBins: number;
 	readonly groups: number;
@@ -28,9 +28,9 @@ export interface TallyShape {
 export interface TalliedRecords {
 	readonly predictions: Predictions;
 	readonly reference?: Predictions | undefined;
-	/** By row; -1 for a record in no group. */
+	/** Each row's group, or -1 for none. */
 	readonly groups?: ArrayLike<number> | undefined;
-	/** Whose records they are; -1 for none of the shape's sites. */
+	/** The index of the participant that holds the records, or -1 for none. */
 	readonly site?: number | undefined;
 }
 
@@ -74,7 +74,10 @@ export class Tally {
 	readonly #negativeWeight: number;
 	readonly #steps: number | undefined;
 
-	/** @param steps a power of two: terms are rounded down to so many a record, which makes sums exact in any order */
+	/**
+	 * @param steps a power of two; terms are rounded down to multiples of 1 / steps, so sums are exact in any
+	 *   order
+	 */
 	constructor(shape: TallyShape, steps?: number) {
 		this.shape = shape;
 		this.#steps = steps;
@@ -109,7 +112,7 @@ export class Tally {
 		}
 	}
 
-	/** Of the labels' bounds: the unit of a regression's shares. */
+	/** The width of the label bounds, which is the unit of a regression's shares. */
 	get width(): number {
 		return this.shape.bounds[1] - this.shape.bounds[0];
 	}

@@ -4,7 +4,7 @@
  */
 import type { Discovery } from "./discovery.ts";
 
-/** For peers that appear together. */
+/** A short delay that batches peers that appear together. */
 const SOON_MS = 200;
 const FIRST_PAUSE_MS = 2_000;
 

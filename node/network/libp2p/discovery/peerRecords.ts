@@ -6,7 +6,7 @@ import { base32 } from "multiformats/bases/base32";
 import { CID } from "multiformats/cid";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 
-/** What is kept of all strangers together. A stranger's record is below 10 KiB. */
+/** The total cache size for non-members' records, each of which is below 10 KiB. */
 const STRANGERS_BYTES = 4 * 1024 * 1024;
 
 /**

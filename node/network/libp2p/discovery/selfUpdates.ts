@@ -17,7 +17,7 @@ export function pushChanges(node: Self, push: () => Promise<void>): void {
 		const now = describe();
 		if (now === told) return;
 		told = now;
-		// Whoever misses it learns it with its next connection.
+		// A peer that misses the push learns it on its next connection.
 		push().catch(() => {});
 	});
 }

@@ -258,7 +258,7 @@ export function unreachable(peer: PeerId, why: string, cause?: unknown): Althing
 	);
 }
 
-/** What the release said that refuses another version without naming its own. */
+/** The version of a peer that reports a mismatch without naming its own. */
 const FIRST_RELEASE = { protocolVersion: 1, softwareVersion: "althing 0.1.0" };
 
 function refusedLink({ code, message, speaks = FIRST_RELEASE }: Refusal, ours: Hello): AlthingError {

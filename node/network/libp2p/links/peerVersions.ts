@@ -11,7 +11,7 @@ export interface SpokenVersion {
 	readonly softwareVersion: string;
 }
 
-/** What each peer said it runs, and which of the two must upgrade where that cannot work. */
+/** Records each peer's reported version and determines which side must upgrade. */
 export class PeerVersions {
 	readonly #ours: SpokenVersion;
 	readonly #log: NetworkLog;

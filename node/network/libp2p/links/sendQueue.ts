@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { FairQueue } from "../../../workers/fairQueue.ts";
 
-/** What one channel may have waiting; a larger message is taken when none of the channel's waits. */
+/** The maximum backlog of one channel. A larger message is accepted if the channel's queue is empty. */
 const MAX_CHANNEL_BYTES = 16 * 2 ** 20;
 const KIB = 1024;
 

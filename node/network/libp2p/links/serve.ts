@@ -41,9 +41,9 @@ export interface ServeDeps {
 	readonly hello: () => Hello;
 	/** Sends the payload of a response; resolves with its transfer id. */
 	readonly sendPayload: (peer: PeerId, blob: Uint8Array, replyTo: number) => Promise<string>;
-	/** Told after the peer has introduced itself: it can be reached over this connection. */
+	/** Called after the peer's hello, when it is reachable over this connection. */
 	readonly onHello: (connection: Connection, hello: Hello) => void;
-	/** Told instead when the peer speaks another version. */
+	/** Called instead if the peer has a different protocol version. */
 	readonly onMismatch: (connection: Connection, mismatch: VersionMismatch) => void;
 }
 
@@ -174,7 +174,7 @@ export class ControlServer {
 			this.#fail(wire, frame.id, "network.refused", `nothing listens on channel "${frame.name}".`);
 			return;
 		}
-		// Called in the order of arrival and acknowledged at once: waiting for an asynchronous
+		// Call handlers in arrival order and acknowledge immediately. Awaiting an asynchronous
 		// handler could deadlock two peers whose handlers send to each other.
 		try {
 			const running = handler(peer, frame.name, packet);

@@ -21,7 +21,7 @@ export function transferDeadlineMs(sizeBytes: number): number {
 	return Math.max(MIN_DEADLINE_MS, Math.ceil((sizeBytes / MIN_BYTES_PER_SECOND) * 1000));
 }
 
-/** How much longer than others a large payload waits for its turn: as long as one of its size may take before it. */
+/** Returns the extra time that a large payload may queue, which allows for one of its size ahead of it. */
 export function queueMs(sizeBytes: number): number {
 	return transferDeadlineMs(sizeBytes) - MIN_DEADLINE_MS;
 }
@@ -83,7 +83,7 @@ export function encodeHeader(length: number, sha256: Uint8Array, resumed: boolea
 	return bytes;
 }
 
-/** Throws `network.malformed` unless the header is exactly what the granted offer promised. */
+/** Throws `network.malformed` unless the header matches the granted offer. */
 export function checkHeader(header: Uint8Array, offer: Offer, have: number): void {
 	if (!equalBytes(header, encodeHeader(offer.length, offer.sha256, have > 0))) {
 		throw malformed("a payload header that contradicts its offer");

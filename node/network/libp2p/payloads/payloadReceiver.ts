@@ -33,9 +33,9 @@ const SMALL_PART = 1 / 16;
 /** A payload on its way in; kept for a while when its stream breaks, so that it can resume. */
 interface Partial_ {
 	readonly peer: PeerId;
-	/** Of sender and bytes. */
+	/** Identifies the sender and the content. */
 	readonly content: string;
-	/** The same with the transfer that brings them, or brought them last. */
+	/** `content` plus the id of the latest transfer. */
 	key: string;
 	readonly bytes: Uint8Array;
 	readonly hash: Hash;
@@ -157,7 +157,7 @@ export class PayloadReceiver {
 			() => wire.abort(new Error("the payload missed its deadline")),
 			transferDeadlineMs(offer.length - have),
 		);
-		// The sink must stand before the grant leaves: bytes may answer it at once.
+		// Install the sink before sending the grant, because bytes may follow immediately.
 		const header = new Uint8Array(HEADER_BYTES);
 		let headerFill = 0;
 		wire.raw((chunk) => {
@@ -190,7 +190,10 @@ export class PayloadReceiver {
 		if (have > 0) this.#log.info({ peer, have, sizeBytes: offer.length }, "payload resumes");
 	}
 
-	/** What an earlier, broken transfer of the same bytes has left, or a new buffer under a new permit. */
+	/**
+	 * Returns the partial buffer of an interrupted transfer of the same bytes, or a new buffer under a new
+	 * permit.
+	 */
 	async #place(peer: PeerId, offer: Offer, stream: Stream, ended: AbortSignal): Promise<Partial_> {
 		const content = `${peer}/${toHex(offer.sha256)}/${offer.length}`;
 		const key = `${content}/${toHex(offer.transfer)}`;
@@ -223,7 +226,7 @@ export class PayloadReceiver {
 		return partial;
 	}
 
-	/** Goes on with this very transfer, or one of the same bytes that broke; never with another that is under way. */
+	/** Resumes this transfer or an interrupted one with the same content, but never a different active one. */
 	#takeOver(content: string, key: string, stream: Stream): Partial_ | undefined {
 		const broken = (one: Partial_) => one.content === content && one.stream === undefined;
 		const known = this.#partial.get(key) ?? [...this.#partial.values()].find(broken);

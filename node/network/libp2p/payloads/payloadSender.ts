@@ -43,7 +43,7 @@ export class PayloadSender {
 		this.#log = deps.log;
 		this.#protocol = deps.protocol;
 		this.#connection = deps.connection;
-		// More at once than the receiver grants would only queue there.
+		// Offering more than the receiver grants would only queue them there.
 		this.#outgoing = new PermitPool(Number.POSITIVE_INFINITY, deps.limits.payloadPermitsPerPeer);
 	}
 

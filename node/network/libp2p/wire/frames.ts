@@ -42,7 +42,10 @@ export const MAX_FRAME_BYTES = MAX_MESSAGE_BYTES + 1024;
 const TYPES: ReadonlySet<number> = new Set(Object.values(FRAME));
 const EMPTY = new Uint8Array(0);
 const NAMES = new TextDecoder();
-/** Of body and payload together. A stream of its own takes three round trips, and more computing than so many bytes do. */
+/**
+ * The maximum inline size of body plus payload. A separate stream costs three round trips and more CPU than
+ * this many bytes.
+ */
 export const MAX_INLINE_BYTES = 512 * 1024;
 
 export function encodeFrame(

@@ -43,7 +43,7 @@ export function federationNames(federationId: string, federationName: string): F
 			RAW,
 			Digest.create(SHA2_256, hashFields("althing/federation", federationName, federationId)),
 		),
-		// Nobody hears announcements of another version: the link alone, which all versions open, explains it.
+		// Topics include the protocol version. Only the link handshake has to explain a mismatch.
 		topic: (name) => `/althing/${tag}/${PROTOCOL_VERSION}/${name}`,
 	};
 }

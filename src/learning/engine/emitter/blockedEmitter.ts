@@ -1,10 +1,10 @@
 /**
- * Convolutions by ONNX Runtime's direct kernels, which copy no windows. They take channels in blocks as wide
- * as the processor's vectors (NCHWc). The runtime chooses them by itself only for constant weights; ours
- * change with every step, so the graph reorders them. Layers that fill no whole blocks go the general way.
+ * Emits convolutions for ONNX Runtime's direct kernels, which avoid unfolding and store channels in
+ * SIMD-width blocks (NCHWc). The runtime only selects them for constant weights. Ours change every step, so
+ * the graph reorders them explicitly. Layers that do not fill whole blocks use the general kernels.
  *
- * Changing the layout costs more than most operations. So what can be computed in blocks is emitted both ways, and
- * the graph keeps the nodes that its outputs need.
+ * Layout changes cost more than most operations. Operations that also work on blocks are therefore emitted in
+ * both layouts, and the graph keeps only the nodes that its outputs need.
  */
 import { sizeOf } from "../../shapes.ts";
 import { BLOCKED_DOMAIN, type OnnxAttributes } from "../onnxProtobuf.ts";
@@ -12,11 +12,12 @@ import type { Convolution, ImageSize, KernelGradients } from "../operations.ts";
 import { GraphEmitter } from "./graphEmitter.ts";
 import type { PixelRows } from "./poolingByRows.ts";
 
-/** Operators that treat each value by itself, in whatever layout. The rules give them images of one shape, or scalars. */
+/** Elementwise operators, which work in any layout. Their operands are scalars or images of one shape. */
 const POINTWISE = new Set(["Add", "Sub", "Mul", "Relu", "Tanh", "Sigmoid", "Greater", "Cast"]);
 /**
- * The kernels take windows that reach over the left or right edge one at a time, which keeps the processor busy only
- * with many filters. With more such windows in a row and at most so many blocks of filters, writing zeros is faster.
+ * The kernels process windows that cross the left or right edge individually, which is only efficient with
+ * many filters. Explicit zero padding is faster above this many edge windows per row and up to
+ * FEW_FILTER_BLOCKS blocks of filters.
  */
 const FEW_EDGE_WINDOWS = 2;
 const FEW_FILTER_BLOCKS = 2;
@@ -24,7 +25,7 @@ const FEW_FILTER_BLOCKS = 2;
 export class BlockedEmitter extends GraphEmitter {
 	readonly #block: number;
 	readonly #rows: number;
-	/** Of images, the same values in blocks; of a scalar, itself. */
+	/** Maps an image to its blocked layout, and a scalar to itself. */
 	readonly #inBlocks = new Map<string, string>();
 
 	/**

@@ -332,7 +332,7 @@ export class GraphEmitter implements RowOperations<string> {
 		return this.emit("Cast", [a], { to });
 	}
 
-	/** What was computed before is not computed again. */
+	/** Emits a node, or reuses an identical earlier one. */
 	protected emit(
 		opType: string,
 		inputs: readonly string[],

@@ -24,14 +24,16 @@ const MAX_WINDOW_PIXELS = 9;
 /** Larger images come few to a chunk: their rows are too short to gain, and their tables long. */
 const MAX_IMAGE_PIXELS = 2 ** 14;
 
-/** By the layer alone, never by the batch: an example is computed alike in batches of every size. */
+/**
+ * Whether to pool by rows. This depends only on the layer, so that results do not vary with the batch size.
+ */
 export function poolsByRows({ size }: Windows, [height, width]: ImageSize): boolean {
 	return sizeOf(size) <= MAX_WINDOW_PIXELS && height * width <= MAX_IMAGE_PIXELS;
 }
 
 /** Images to [groups, pixels, columns] and back. */
 export interface PixelRows<T> {
-	/** How many there are, unless that depends on the batch. */
+	/** The number of columns, unless it depends on the batch. */
 	readonly columns?: number;
 	to(images: T, shape: ImageSize): T;
 	from(rows: T, shape: ImageSize): T;
@@ -48,7 +50,7 @@ export function transposedPlanes<T>(ops: TensorOperations<T>): PixelRows<T> {
 	};
 }
 
-/** Of equal values in a window the first has the gradient. */
+/** Max-pools by rows. Ties send the gradient to the first maximum. */
 export function maxPoolByRows<T>(
 	ops: RowOperations<T>,
 	layout: PixelRows<T>,

@@ -63,7 +63,7 @@ export function fromRows<T>(ops: TensorOperations<T>, rows: T, shape: TensorShap
 	return ops.transpose(ops.reshape(rows, [-1, height, width, channels]), [0, 3, 1, 2]);
 }
 
-/** Where channels first and channels last are the same order. */
+/** Whether channels-first and channels-last have the same memory order. */
 function isPlane([height, width, channels]: readonly [number, number, number]): boolean {
 	return channels === 1 || height * width === 1;
 }

@@ -1,14 +1,14 @@
 /**
- * What the engine knows of a kind of layer, written once for every backend.
+ * The interface of a layer rule, which is shared by all backends.
  *
- * Notation in this folder: a is a layer's input, one example a row; e the gradient of each example's
- * loss with respect to the layer's output; G the gradient of one example with respect to a parameter
- * tensor; c the factor with which an example counts in the clipped sum.
+ * Notation in this folder: a is a layer's input, with one example per row. e is the gradient of each
+ * example's loss with respect to the layer's output. G is one example's gradient with respect to a parameter
+ * tensor, and c is its clipping factor.
  *
- * The sum over examples of c G never needs a second backward pass: it is formed from the a and e of
- * the first (book-keeping, Bu et al. 2023, arXiv:2210.00038). The norms |G| come from a and e alone
- * where that is cheaper (ghost norm, Goodfellow 2015, arXiv:1510.01799; Li et al. 2022,
- * arXiv:2110.05679), else from the G themselves, which then also give the sum.
+ * The sum of c G is formed from a and e without a second backward pass (book-keeping, Bu et al. 2023,
+ * arXiv:2210.00038). Where it is cheaper, the norms |G| also come from a and e (ghost norm, Goodfellow 2015,
+ * arXiv:1510.01799; Li et al. 2022, arXiv:2110.05679). Otherwise G is instantiated and gives both the norms
+ * and the sum.
  */
 import type { TensorShape } from "../../shapes.ts";
 import type { TensorOperations } from "../operations.ts";
@@ -32,7 +32,7 @@ export interface LayerPass<T> {
 export interface LayerGradient<T> {
 	/** The error at the layer's input. Called at most once, and not for the first layer. */
 	input(): T;
-	/** Of the layer's parameters, in their order. */
+	/** The gradients of the layer's parameters, in order. */
 	readonly parameters: readonly ParameterGradient<T>[];
 }
 
@@ -44,7 +44,7 @@ export interface ParameterGradient<T> {
 	sum(rows?: RowFactors<T>): T[];
 }
 
-/** How much each example counts in a gradient sum. */
+/** The weight of each example in a gradient sum. */
 export interface RowFactors<T> {
 	/** [rows, 1]; 0 for rows that are left out. */
 	readonly factor: T;

@@ -104,7 +104,7 @@ export function positional<T>(
 }
 
 /**
- * Of a bias or scale that acts at every position: G = sum over t of `terms`.
+ * Returns the gradient of a bias or scale that is shared by all positions: G = sum over t of `terms`.
  * @param terms [rows, positions, n]
  */
 export function summedOverPositions<T>(

@@ -23,7 +23,9 @@ export function slopeOf<T>(ops: TensorOperations<T>, name: "tanh" | "sigmoid", v
 		: ops.multiply(value, ops.subtract(ops.constant(1), value));
 }
 
-/** Times a mask of 0 and 1 / (1 - rate), drawn for each example by itself; the identity outside training. */
+/**
+ * Multiplies by an independent mask of 0 and 1 / (1 - rate) per example. It is the identity outside training.
+ */
 export function dropout<T>(context: LayerContext<T>): LayerPass<T> {
 	const { ops, input, shape } = context;
 	const rows = context.nextDropoutMask();

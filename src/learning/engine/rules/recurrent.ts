@@ -11,7 +11,7 @@ import type { LayerContext, LayerPass, ParameterGradient } from "./layerRule.ts"
 import { positional, summedOverPositions } from "./perExample.ts";
 import { slopeOf } from "./pointwise.ts";
 
-/** What a cell passes on: h, and the memory of an LSTM. */
+/** A cell's state: h, and the memory of an LSTM. */
 interface State<T> {
 	readonly hidden: T;
 	readonly memory: T;
@@ -19,7 +19,7 @@ interface State<T> {
 
 interface CellStep<T> {
 	readonly next: State<T>;
-	/** What the recurrent kernel of the candidate multiplies in a GRU: reset gate times h. */
+	/** The GRU's reset gate times h, which is the input of the candidate's recurrent kernel. */
 	readonly resetHidden?: T;
 	/** From errors of the next state to those of the gates' inputs and of the state before. */
 	backward(error: State<T>): { readonly gates: T; readonly state: State<T> };
