@@ -27,12 +27,12 @@ const TICK_MS = 1000;
 /** Tasks that this node may lose, say for memory, before it gives up. */
 const MAX_OWN_FAILURES = 3;
 
-/** @typeParam Task - work for whoever holds the records, by kind */
+/** @typeParam Task - the tasks that the host runs on the records */
 export abstract class PairSession<Task extends Kind, Result extends Kind>
 	implements Machine<PsiMessage, Task | HashTask, Result | CommonResult, PsiOutput>
 {
 	protected readonly options: PsiOptions;
-	/** Own keys, as many as the other sees; unknown before they are hashed. */
+	/** The length of this party's padded list, once it is hashed. */
 	protected keys: number | undefined;
 	protected nonce: Uint8Array;
 	#answered: number;
@@ -40,9 +40,9 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	readonly #maximumAnswers: number;
 	/** This node restarted without the exchange of its last answer, so the next exchange is not the other's doing. */
 	#hasLostExchange: boolean;
-	/** The last one before a crash: to go on with it is no new question. */
+	/** The last exchange answered before a crash. Resuming it does not count as a new answer. */
 	readonly #answeredExchange: Uint8Array | undefined;
-	/** Charge that has paid for the noise between own keys. */
+	/** The ledger charge that paid for this party's noise. */
 	#attempt: number | undefined;
 	#paidAnswer: number | undefined;
 	#learned: Learned | undefined;
@@ -50,13 +50,13 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	#other: { readonly nonce: Uint8Array; readonly needs: boolean } | undefined;
 	/** The exchange that both are in. */
 	#exchange: { readonly id: Uint8Array; isAnswered: boolean } | undefined;
-	/** Before a crash; nothing any more once an exchange has begun, whichever it is. */
+	/** The exchange that a crash interrupted. It is cleared once any exchange begins. */
 	#interrupted: InterruptedExchange | undefined;
 	/** Ids (hex) of the exchanges that this party has been in. */
 	readonly #entered = new Set<string>();
-	/** Counts exchanges: what is left of earlier ones is dropped. */
+	/** Numbers the exchanges, so that results of earlier ones are dropped. */
 	#serial = 0;
-	/** Under way, by id. */
+	/** Running tasks, by ID. */
 	readonly #tasks = new Map<string, Task | HashTask>();
 	#ownFailures = 0;
 	#hasHeard = false;
@@ -86,27 +86,27 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	}
 
 	/**
-	 * A new exchange: nothing of an earlier one counts any more.
-	 * @param interrupted what a crash has left of this very one
+	 * Starts an exchange and discards the state of earlier ones.
+	 * @param interrupted this exchange's state from before a crash
 	 */
 	protected abstract begin(out: PairCollector<Task>, interrupted?: InterruptedExchange): void;
-	/** What the other organization says in this exchange. */
+	/** Handles a message of the current exchange. */
 	protected abstract take(out: PairCollector<Task>, message: MessageOf<"want" | "part">): void;
 	/** @param step as it was given to {@link work} */
 	protected abstract finished(out: PairCollector<Task>, step: string, result: Result | CommonResult): void;
-	/** Nothing has come for a while. */
+	/** Requests missing chunks again after a period of silence. */
 	protected abstract askAgain(out: PairCollector<Task>): void;
-	/** The last exchange is over: gives back what it holds. */
+	/** Releases the resources of the last exchange. */
 	protected abstract forget(): void;
-	/** True for work on what the other organization sent: if it fails, that is its fault. */
+	/** Whether the task processes the other party's data, so that a failure is that party's fault. */
 	protected abstract isOnTheirs(task: Task | HashTask): boolean;
 
-	/** Neither organization needs anything more. */
+	/** Whether both parties have everything they need. */
 	get done(): boolean {
 		return this.#isComplete;
 	}
 
-	/** Charge that paid for the last answer; undefined where none was. */
+	/** The ledger charge that paid for the last answer, if any. */
 	get attempt(): number | undefined {
 		return this.#paidAnswer;
 	}
@@ -195,15 +195,18 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		return out.effects();
 	}
 
-	/** Work of this exchange, unless it is under way. @param step a name for it, of its own */
+	/**
+	 * Starts a task of this exchange, unless it is already running.
+	 * @param step a unique name for the task
+	 */
 	protected work(out: PairCollector<Task>, step: string, task: Task): void {
 		this.#work(out, `${this.#serial}/${step}`, task);
 	}
 
 	/**
-	 * Before anything leaves that tells the other organization of common keys: one more question that it may have asked.
-	 * @param chunks of its list, where it is told a number
-	 * @returns false where it has asked too often, which ends all
+	 * Records an answer. Call it before sending anything that reveals matches to the other party.
+	 * @param chunks the length of the other party's list, for a count or sum
+	 * @returns false if the limit on answers is reached, which ends the job
 	 */
 	protected answer(out: PairCollector<Task>, chunks?: number): boolean {
 		const exchange = this.#exchange as { readonly id: Uint8Array; isAnswered: boolean };
@@ -244,12 +247,15 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		out.send(this.peer, { kind: "part", exchange, ...part, ...(proof === undefined ? {} : { proof }) });
 	}
 
-	/** @param isTheirs the other organization's doing */
+	/**
+	 * Ends the job with an error.
+	 * @param isTheirs whether the other party is at fault
+	 */
 	protected giveUp(out: PairCollector<Task>, error: Error, isTheirs: boolean): void {
 		const code = error instanceof AlthingError ? error.code : "psi.failed";
 		const { message } = error;
 		if (isTheirs) out.fault({ peer: this.peer, code, message, proof: false });
-		// What went wrong with own records is nobody else's business.
+		// The details of a local failure may describe local records, so they are not sent.
 		const reason =
 			isTheirs || code === TOO_MANY_EXCHANGES ? message : "a local error stopped the job at that node";
 		out.send(this.peer, { kind: "end", code: code.slice(0, 100), reason: reason.slice(0, 1000) });
@@ -260,7 +266,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		return this.#isOver;
 	}
 
-	/** To learn the result, and has not yet. */
+	/** Whether this party is a recipient that does not have its result yet. */
 	protected get needs(): boolean {
 		const { recipients, self } = this.options;
 		return recipients.includes(self) && this.#learned === undefined;
@@ -284,7 +290,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		}
 		if (asks) this.#sayReady(out, false);
 		if (this.#isComplete) return;
-		// Who is not to learn anything has no use for an answer, whatever it says.
+		// A party that is not a recipient gets no answer, whatever it claims to need.
 		this.#other = { nonce, needs: needs && recipients.includes(this.peer) };
 		this.#completeWhenDone(out);
 		if (this.#isComplete) return;

@@ -8,9 +8,9 @@ import { AlthingError } from "../../crypto/error.ts";
 import { hashBytes } from "../wire.ts";
 
 export const learnedSchema = z.strictObject({
-	/** Keys that both have; with noise it may be below zero. */
+	/** The size of the intersection. With noise, it may be negative. */
 	matches: z.int(),
-	/** Records here that have them; not known where only the number is told. */
+	/** The number of local records in the intersection. Absent for a count or sum. */
 	records: z.int().min(0).optional(),
 	/** Records here whose key could not be read. */
 	unreadable: z.int().min(0),
@@ -20,17 +20,17 @@ export const learnedSchema = z.strictObject({
 export type Learned = z.infer<typeof learnedSchema>;
 
 const promiseSchema = z.discriminatedUnion("kind", [
-	/** The other organization's keys are blinded for it: one more question that it may have asked. */
+	/** This party has answered the other party's list, which counts toward the limit on answers. */
 	z.strictObject({
 		kind: z.literal("answered"),
 		exchange: hashBytes.optional(),
-		/** Of the ledger's: the charge that paid for the noise in the answer; absent where it cost nothing. */
+		/** The ledger charge that paid for the answer's noise. Absent for an exact answer. */
 		attempt: z.int().min(0).optional(),
-		/** Of the other organization's list, where it is told a number: a longer one is another question. */
+		/** For a count or sum, the length of the other party's list. A longer list would be a new query. */
 		chunks: z.int().min(1).optional(),
 	}),
 	z.strictObject({ kind: z.literal("learned"), learned: learnedSchema }),
-	/** Neither needs anything more, and nothing is answered any more. */
+	/** Both parties are done, and no further request is answered. */
 	z.strictObject({ kind: z.literal("complete") }),
 ]);
 export type PsiWriteAhead = z.infer<typeof promiseSchema>;
@@ -40,13 +40,13 @@ export function encodeWriteAhead(promise: PsiWriteAhead): Uint8Array {
 }
 
 export interface Standing {
-	/** How often the other organization's keys were blinded for it. */
+	/** The number of answers given so far. */
 	readonly answered: number;
-	/** In which that was last. */
+	/** The exchange of the last answer. */
 	readonly exchange: Uint8Array | undefined;
 	/** Charge that paid for the last answer. */
 	readonly attempt: number | undefined;
-	/** Of the list that the last answer was about; known where a number is told. */
+	/** For a count or sum, the chunk count of the last list that was answered. */
 	readonly chunks: number | undefined;
 	readonly learned: Learned | undefined;
 	readonly isComplete: boolean;

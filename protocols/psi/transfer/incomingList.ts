@@ -1,20 +1,26 @@
 /** Receives one of the other party's lists. Chunks are requested in order and processed as they arrive. */
 import { TRANSFER_LISTS, type TransferList } from "../../../src/techniques/psi/transfer/lists.ts";
 
-/** Chunks that are on their way or being worked on at a time: more would wait in memory, fewer let a worker idle. */
+/**
+ * The number of chunks in flight or in progress. More would wait in memory, and fewer would leave a worker
+ * idle.
+ */
 const WINDOW = 4;
 
 export class IncomingList {
 	readonly #name: TransferList;
 	readonly #least: number;
 	readonly #most: number;
-	/** Known from the first to come. */
+	/** The number of chunks, known once the first arrives. */
 	#chunks: number | undefined;
 	#asked = 0;
 	readonly #awaited = new Set<number>();
 	#worked = 0;
 
-	/** @param least units that it has, and at most; just as many where one number is given */
+	/**
+	 * @param least the minimum number of units
+	 * @param most the maximum; by default, the length is exact
+	 */
 	constructor(name: TransferList, least: number, most = least) {
 		this.#name = name;
 		this.#least = least;
@@ -35,7 +41,10 @@ export class IncomingList {
 		return [...this.#awaited];
 	}
 
-	/** @returns why a chunk cannot be a part of it; undefined for one that is, and "known" for one that was not awaited */
+	/**
+	 * Accepts a chunk.
+	 * @returns undefined if it is valid, "known" if it was not awaited, or the reason for refusing it
+	 */
 	take(chunk: number, chunks: number, bytes: number): "known" | "malformed" | "too_many" | undefined {
 		if (!this.#awaited.has(chunk)) return "known";
 		const { unitBytes, chunkUnits } = TRANSFER_LISTS[this.#name];
@@ -51,14 +60,17 @@ export class IncomingList {
 		return undefined;
 	}
 
-	/** A chunk needs no more work. @returns true when it was the last */
+	/**
+	 * Marks a chunk as processed.
+	 * @returns whether it was the last
+	 */
 	worked(): boolean {
 		this.#worked++;
 		return this.#worked === this.#chunks;
 	}
 }
 
-/** Even an empty list has one. */
+/** Returns the number of chunks in a list. An empty list has one. */
 export function chunksOf(list: TransferList, units: number): number {
 	return Math.max(1, Math.ceil(units / TRANSFER_LISTS[list].chunkUnits));
 }

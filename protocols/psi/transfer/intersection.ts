@@ -11,46 +11,46 @@ import type { MessageOf } from "../messages.ts";
 import { PairSession } from "../pairSession.ts";
 import { chunksOf, IncomingList } from "./incomingList.ts";
 
-/** Work for whoever holds the records, and all lists of the exchange. */
+/** The tasks of the host, which holds the records and the exchange's lists. */
 export type TransferTask =
 	| HashTask
-	/** An exchange begins, and own keys are hashed: of earlier ones nothing is needed any more. */
+	/** Starts an exchange once this party's keys are hashed, and discards earlier exchanges. */
 	| { readonly kind: "open"; readonly exchange: Uint8Array; readonly role: Role; readonly keys: number }
-	/** A chunk of an own list, the same each time. */
+	/** Produces a chunk of one of this party's lists, identical each time. */
 	| { readonly kind: "give"; readonly list: TransferList; readonly chunk: number }
-	/** A chunk of the other's. */
+	/** Consumes a chunk of one of the other party's lists. */
 	| {
 			readonly kind: "take";
 			readonly list: TransferList;
 			readonly chunk: number;
 			readonly content: Uint8Array;
 	  }
-	/** All of the sender's tags are there. */
+	/** Computes the intersection from the sender's tags. */
 	| { readonly kind: "match" }
-	/** What is common is known, and is put on the disk. */
+	/** Stores the intersection. */
 	| { readonly kind: "list" };
 
 export type TransferResult =
 	| CommonResult
 	| { readonly kind: "opened" }
 	| { readonly kind: "given"; readonly content: Uint8Array }
-	/** @property keys with an offer: of the receiver */
+	/** @property keys the receiver's key count, sent with its offer */
 	| { readonly kind: "taken"; readonly keys?: number | undefined }
 	| { readonly kind: "matched"; readonly common: number };
 
 type Role = "receiver" | "sender";
 type Collector = PairCollector<TransferTask>;
 
-/** Asked for too early, by list and chunk; more than an honest organization asks for are forgotten. */
+/** The number of premature requests to remember. An honest party never makes more. */
 const MAX_ASKED_EARLY = 16;
 
 export class TransferIntersection extends PairSession<TransferTask, TransferResult> {
 	/** The other's lists, as far as they were asked for. */
 	readonly #incoming = new Map<TransferList, IncomingList>();
-	/** Own lists that can be given, with the number of their chunks. */
+	/** This party's lists that are ready to send, with their chunk counts. */
 	readonly #ready = new Map<TransferList, number>();
 	readonly #askedEarly = new Set<string>();
-	/** The receiver's, which decide how many bins there are. */
+	/** The receiver's key count, which determines the number of bins. */
 	#receiversKeys: number | undefined;
 
 	protected begin(out: Collector): void {
@@ -106,7 +106,7 @@ export class TransferIntersection extends PairSession<TransferTask, TransferResu
 		for (const [list, incoming] of this.#incoming) this.want(out, list, incoming.awaited);
 	}
 
-	/** What comes after a list of the other's. */
+	/** Takes the next step after one of the other party's lists is complete. */
 	#onWhole(out: Collector, list: TransferList): void {
 		const { maximumKeys } = this.options;
 		const keys = this.keys as number;
@@ -180,12 +180,12 @@ export class TransferIntersection extends PairSession<TransferTask, TransferResu
 		this.giveUp(out, new AlthingError(`psi.${problem}`, reason), true);
 	}
 
-	/** The first of the two that learns what is common. */
+	/** The first recipient is the receiver. */
 	get #role(): Role {
 		const { parties, recipients, self } = this.options;
 		return parties.find((peer) => recipients.includes(peer)) === self ? "receiver" : "sender";
 	}
 }
 
-/** Whoever gets one of these learns whether the other has its keys. */
+/** The lists that reveal matches to the party that receives them. */
 const TELLS_OF_KEYS: ReadonlySet<TransferList> = new Set(["tags", "claims"]);

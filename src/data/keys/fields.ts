@@ -12,7 +12,7 @@ export const NORMALIZATION_VERSION = 2;
 
 const KEY_PROBLEMS = ["missing", "shortened", "unreadable"] as const;
 type KeyProblem = (typeof KEY_PROBLEMS)[number];
-/** A normal form, which is never empty, or the reason why there is none. */
+/** A non-empty normal form, or the reason why the field has none. */
 export type Reading = string | { readonly problem: KeyProblem };
 
 const MISSING: Reading = { problem: "missing" };
@@ -21,7 +21,7 @@ export const UNREADABLE: Reading = { problem: "unreadable" };
 
 /** Matches a text that consists of such words only, as `NA NA` does when two missing values were pasted together. */
 const onlyOf = ({ source, flags }: RegExp) => new RegExp(`^(?:${source})(?:[ _,-]+(?:${source}))*$`, flags);
-/** What programs and people write instead of an identifier. */
+/** Common placeholders for a missing identifier. */
 const MISSING_WORDS = onlyOf(
 	/n[./]?a\.?|<na>|-?nan|nat|null|<null>|none|nil|\\n|undefined|unknown|missing|-?inf(?:inity)?|#(?:n\/a|nv|(?:value|ref|num|null|div\/0)!|name\?)/i,
 );

@@ -64,7 +64,7 @@ export const comparedKeysSchema = z
 export type KeyForms = z.infer<typeof comparedKeysSchema>;
 export type SingleKeyForms = z.infer<typeof keysSchema>;
 
-/** The fields of a key as they are written; undefined if the key has another number of fields. */
+/** Splits a key into its fields as written. Returns undefined if it has the wrong number of fields. */
 export function splitKey(key: string, { fields, separator }: KeyForms): readonly string[] | undefined {
 	if (fields.length === 1 && separator === undefined) return [key];
 	const parts = key.split(
@@ -102,13 +102,13 @@ function joined(readings: readonly Reading[]): string | undefined {
 		: undefined;
 }
 
-/** The most keys that one record is compared by. Passes that are yet to be derived count as one. */
+/** Returns the maximum number of keys per record. `passes: auto` counts as one until it is resolved. */
 export function keysARecord({ fields, passes }: KeyForms): number {
 	if (Array.isArray(passes)) return passes.length;
 	return fields.some(({ kind }) => kind === "similar") ? SAMPLES : 1;
 }
 
-/** All keys that a record is compared by, best first. @returns undefined for a record that has none */
+/** Returns all of a record's keys, strongest first, or undefined if it has none. */
 export function comparedKeys(key: string, forms: KeyForms): readonly string[] | undefined {
 	return keysOfReadings(readKey(key, forms), forms);
 }

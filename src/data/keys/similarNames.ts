@@ -8,10 +8,10 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 const FILTER_BITS = 1024;
 /** Bits that a pair of letters sets. */
 const PAIR_BITS = 15;
-/** Samples of a filter: the keys of a name. */
+/** The number of samples, and therefore of keys, per name. */
 export const SAMPLES = 40;
 const SAMPLE_BITS = 50;
-/** That fit into one number. */
+/** The number of sampled bits packed into one number. */
 const HALF_BITS = 25;
 
 /** Bits that each sample takes, in its order: the same everywhere. */
@@ -39,7 +39,7 @@ export function sampledKeys(name: string): readonly string[] {
 			for (let i = from; i < from + HALF_BITS; i++) bits = 2 * bits + (filter[sample[i] as number] as number);
 			key += `:${bits}`;
 		}
-		// Short names have few bits: that both lack the same ones makes nobody alike.
+		// Short names set few bits, and an all-zero sample is no evidence of similarity.
 		return key.endsWith(":0:0") ? `${key}:${name}` : key;
 	});
 }
@@ -53,7 +53,7 @@ function bitsOf(pair: string): Uint16Array {
 	return bits;
 }
 
-/** Places in a filter, as random as a hash. */
+/** Derives pseudorandom filter positions from a label. */
 function positions(of: string, count: number): Uint16Array {
 	const words = Array.from({ length: Math.ceil(count / 16) }, (_, i) =>
 		hashFields("althing/similar-names/1", of, i),

@@ -18,7 +18,7 @@ import { withNoiseShare } from "../queries/queryRound.ts";
 
 type Job = LocalJob<Specification, QueryPlan>;
 
-/** The common state before the round. */
+/** The global state before the round. */
 export const NOT_EVALUATED = encodeCanonical(null);
 
 export const evaluationWorkerTasks: SumTasks = {

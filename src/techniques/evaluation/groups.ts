@@ -16,7 +16,7 @@ export const groupsSchema = dimensionSchema.refine(
 	`at most ${MAX_GROUPS} groups are compared`,
 );
 
-/** Of a data set: its public description, and the names of its feature columns. */
+/** A dataset's public schema and the names of its feature columns. */
 export interface DescribedColumns {
 	readonly description: DatasetSchema;
 	readonly columns: readonly string[];
@@ -33,7 +33,10 @@ function queried(
 	return { dataset: { ...codes, columns, labelNames }, label, features: columnsOf(features) };
 }
 
-/** The group of each record; -1 for none. @throws AlthingError `query.*`, of columns alone */
+/**
+ * Returns each record's group, or -1 for none.
+ * @throws AlthingError `query.*`, which depends only on the columns
+ */
 export function groupsOf(by: Dimension, set: DescribedColumns, codes: Codes): Int32Array {
 	const group = cellOf(queried(set, codes), by);
 	return Int32Array.from({ length: codes.rows }, (_, row) => group(row));

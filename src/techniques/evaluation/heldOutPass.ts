@@ -17,7 +17,7 @@ export interface HeldOutRecords {
 	readonly source: RecordSource;
 	readonly description: DatasetSchema;
 	readonly split: Split;
-	/** As registered: another number is an error. */
+	/** The registered size of the test set. Any other size is an error. */
 	readonly heldOutRows: number;
 	readonly signal?: AbortSignal;
 }
@@ -28,7 +28,7 @@ const MAX_SORTED = 2 ** 23;
 const FINE_SCORE_BINS = 2048;
 
 /**
- * Figures without noise: a secret of the site.
+ * Computes exact metrics, which must stay at this organization.
  * @throws AlthingError `data.*`, `learning.*`, `model.not_finite`, `evaluation.no_records`
  */
 export async function exactFigures(records: HeldOutRecords, question: EvaluationRequest): Promise<Figures> {
@@ -71,16 +71,16 @@ export async function exactFigures(records: HeldOutRecords, question: Evaluation
 		: { ...figures, measures: { ...figures.measures, auc: exactAuc(kept) } };
 }
 
-/** The site's part in an evaluation across the federation. */
+/** A participant's part in a federated evaluation. */
 export interface SiteQuestion extends EvaluationRequest {
 	readonly shape: TallyShape;
-	/** Its place among the sites that are compared; -1 for none. */
+	/** The participant's index among those reported individually, or -1. */
 	readonly site: number;
 }
 
 /**
- * A tally's sums before noise: whole numbers, in the steps of a query's sums.
- * @throws AlthingError `data.*`, `learning.*`; none for what a model says of a record
+ * Returns the tally before noise, in the integer units of a query's sums.
+ * @throws AlthingError `data.*`, `learning.*`; never because of a prediction
  */
 export async function exactTally(records: HeldOutRecords, question: SiteQuestion): Promise<Float64Array> {
 	const tally = new Tally(question.shape, VALUE_STEPS);
@@ -115,7 +115,10 @@ async function* predicted(
 	}
 }
 
-/** Records in codes and as a network takes them. A block is valid until the next is asked for; the last may be empty. */
+/**
+ * Yields test records as codes and as network inputs. A block is valid until the next is requested, and the
+ * last may be empty.
+ */
 async function* heldOutBlocks({ source, description, split, heldOutRows, signal }: HeldOutRecords) {
 	const shaper = new RecordShaper(source, description);
 	const { isHeldOut } = splitterOf(split, source, description);

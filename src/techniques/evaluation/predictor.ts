@@ -8,7 +8,7 @@ import type { ResolvedTreeJob } from "../trees/job/treeJob.ts";
 import { predict } from "../trees/model/treeModel.ts";
 import { modelIn } from "../trees/rounds/treeState.ts";
 
-/** Plain data, for a worker thread: a network, or the encoded state of a model for tables. */
+/** A model as plain data for a worker thread: a network's parameters or an encoded tree state. */
 export type PortableModel =
 	| { readonly spec: ResolvedJobSpec; readonly parameters: Float32Array }
 	| { readonly spec: ResolvedTreeJob; readonly state: Uint8Array };
@@ -38,7 +38,9 @@ export async function predictorOf(portable: PortableModel): Promise<Predictor> {
 	};
 }
 
-/** A network's outputs as `Predictions` has them: of a softmax over two classes, the second alone. */
+/**
+ * Converts a network's outputs to the layout of `Predictions`, which keeps only the second of two classes.
+ */
 export function measuredOutputs(model: Model, outputs: Float32Array): Float32Array {
 	return outputUnits(model) === 2 ? outputs.filter((_, i) => i % 2 === 1) : outputs;
 }

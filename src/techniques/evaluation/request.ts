@@ -5,12 +5,12 @@ import { cellCount, type Dimension } from "../queries/spec.ts";
 import type { PortableModel } from "./predictor.ts";
 
 export interface EvaluationRequest {
-	/** The one that is measured, and perhaps one to compare it with. */
+	/** The model to evaluate, and optionally a second one to compare it with. */
 	readonly models: readonly PortableModel[];
 	readonly by: Dimension | undefined;
 }
 
-/** What follows from the label and the groups. */
+/** Returns the part of a tally's shape that the label and the groups determine. */
 export function shapeOf(
 	{ label }: DatasetSchema,
 	by: Dimension | undefined,

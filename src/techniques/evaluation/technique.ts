@@ -37,7 +37,7 @@ import { shapeOf } from "./request.ts";
 
 const MAX_SITES = 256;
 const MAX_CLASSES = 1000;
-/** Fewer hide more of the scores' order, more gather more noise. */
+/** Fewer bins lose more of the scores' order, and more bins accumulate more noise. */
 const SCORE_BINS = 16;
 
 const modelName = z.strictObject({

@@ -6,7 +6,7 @@ import { KEYS_AS_WRITTEN } from "./keyRecords.ts";
 
 const MAX_RECORDS = 1_000_000;
 
-/** Of `data`. */
+/** The schema of `data.maximumRecords`. */
 export const maximumRecords = z
 	.int()
 	.min(10)
@@ -30,7 +30,10 @@ export function alignmentOf({
 	return { keys, fewest: data.records, maximumRecords: data.maximumRecords ?? MAX_RECORDS };
 }
 
-/** Why a site with so many records cannot take part; undefined where it can. @param set its name */
+/**
+ * Returns why a dataset of this size cannot take part, or undefined if it can.
+ * @param set the dataset's name
+ */
 export function otherCount(
 	set: string,
 	records: number,

@@ -12,19 +12,23 @@ import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { accountedDelta, slackEpsilon } from "../../privacy/slack.ts";
 
 export interface CountNoise {
-	/** Of the discrete Gaussian law. */
+	/** The scale of the discrete Gaussian. */
 	readonly sigma: number;
-	/** No draw is farther from zero. */
+	/** The maximum magnitude of a draw. */
 	readonly reach: number;
-	/** For the draws beyond it, which are drawn again. */
+	/** The delta charged for rejecting draws beyond `reach`. */
 	readonly extraDelta: number;
 }
 
-/** Of delta, for draws beyond the reach: budgets have little room for what is charged beside the accountant. */
+/**
+ * The share of delta for the truncated tail. It is small because budgets leave little room outside the
+ * accountant.
+ */
 const TAIL_SHARE = 2 ** -30;
 
 /**
- * @param change what one record changes the number by, at most
+ * Calibrates the noise of a count or sum.
+ * @param change the sensitivity
  * @throws AlthingError `privacy.bad_target`, `privacy.unreachable_target`
  */
 export function planCountNoise(
@@ -47,14 +51,14 @@ export function eventOf(sigma: number, sensitivity = 1): PrivacyEvent {
 	return { kind: "discreteGaussian", sigma, sensitivity };
 }
 
-/** Keys that noise adds to a list, for each number that is told. */
+/** Returns the number of dummy keys that each noisy result adds to a list. */
 export function addedKeys({ reach }: CountNoise): number {
 	return 2 * reach;
 }
 
 /**
- * Hashes of the keys that no record has.
- * @param place of the organization whose noise they are
+ * Returns the hashes of the dummy keys.
+ * @param place the index of the party that adds this noise
  */
 export function commonDummies(context: Uint8Array, place: number, noise: CountNoise): Uint8Array[] {
 	return Array.from({ length: addedKeys(noise) }, (_, i) =>
@@ -62,7 +66,10 @@ export function commonDummies(context: Uint8Array, place: number, noise: CountNo
 	);
 }
 
-/** Some of them, and others that nobody else has in place of the rest. @returns beside them how many are common */
+/**
+ * Draws the noise: keeps a random number of dummy keys, and replaces the rest by random hashes.
+ * @returns the hashes, and how many of them will match
+ */
 export function drawDummies(
 	context: Uint8Array,
 	place: number,

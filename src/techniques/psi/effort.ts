@@ -15,9 +15,9 @@ import { exchangeByTransfer } from "./transfer/rehearsal.ts";
 import { psiWorkerTasks } from "./workerTasks.ts";
 
 const POINT_BYTES = 32;
-/** Of a share in a table, with the table's room to spare. */
+/** The bytes per share in a table, including the table's overhead. */
 const SHARE_BYTES = 20;
-/** Messages one after another: what both agree on, then points, and what has become of them. */
+/** The number of sequential messages in each protocol. */
 const ROUNDS = {
 	x25519: 4,
 	ristretto255: 5,
@@ -26,7 +26,10 @@ const ROUNDS = {
 	published_set: 5,
 } as const;
 
-/** @param keys of each organization */
+/**
+ * Estimates the cost of a PSI job.
+ * @param keys the number of keys at each organization
+ */
 export async function psiEffort(
 	{ protocol, results }: Pick<PsiJob, "protocol" | "results">,
 	organizations: number,
@@ -38,7 +41,7 @@ export async function psiEffort(
 		const others = organizations - 1;
 		const { cpuSeconds } = await measured(BLINDED.x25519);
 		if (results.atLeast !== undefined && results.atLeast < organizations)
-			// Each one does so for itself, and is one of the others for everybody else.
+			// Each party is the hub of its own session and a spoke in all the others.
 			return {
 				cpuSeconds: (cpuSeconds / 2) * (1 + 3 * others) * keys,
 				bytes: (2 * POINT_BYTES + SHARE_BYTES) * others * keys,
@@ -64,7 +67,7 @@ export async function psiEffort(
 
 type PerKey = Omit<Effort, "rounds">;
 
-/** By each organization, own keys are blinded and then the other's: both do so at the same time. */
+/** Both parties blind their own keys and then each other's, in parallel. */
 const BLINDED = {
 	x25519: sampleOf("x25519", 512, async (job, blind, hashes) => {
 		const { result: points } = await psiWorkerTasks.blind(job, { blind, hashes });
@@ -83,7 +86,7 @@ const BLINDED = {
 	}),
 } as const;
 
-/** @param exchange one organization's part of it @returns bytes that are sent for each key */
+/** @param exchange runs one party's side, and returns the bytes sent per key */
 function sampleOf(
 	protocol: PsiJob["protocol"],
 	keys: number,
@@ -101,7 +104,7 @@ function sampleOf(
 	};
 }
 
-/** It begins with an exchange of keys and a table of some size, however few keys are compared. */
+/** Oblivious transfer has a fixed cost for the base OTs and the minimum table, plus a cost per key. */
 const transferred: Sample<{ readonly once: PerKey; readonly each: PerKey }> = {
 	name: "keys by oblivious_transfer",
 	take: async () => {

@@ -14,31 +14,36 @@ import { AS_WRITTEN } from "../../data/keys/fields.ts";
 import { normalizedKey, type SingleKeyForms } from "../../data/keys/keyForms.ts";
 import { PlaceBits } from "./lists/placeBits.ts";
 
-/** Of an own record while keys are compared: hashes, blinded keys, values and sums of them, the text of the key. */
+/** The memory per local record during a comparison: its key, hashes, blinded keys, values and sums. */
 const BYTES_PER_RECORD = 300;
-/** Others' tables that are in memory at a time. */
+/** The number of other parties' tables in memory at a time. */
 const TABLES = 5;
 
 /** For jobs without `keys`: case, accents and punctuation count. */
 export const KEYS_AS_WRITTEN: SingleKeyForms = { fields: [AS_WRITTEN] };
 
-/** Memory that it takes to compare keys, from above. @param rows own records @param maximumRecords of any organization */
+/**
+ * Returns an upper bound on the memory that a comparison needs, in bytes.
+ * @param rows the number of local records
+ * @param maximumRecords the bound for any organization
+ */
 export function comparisonBytes(rows: number, maximumRecords: number): number {
 	return rows * BYTES_PER_RECORD + TABLES * tableBytes(maximumRecords);
 }
 
 export interface KeyRecords {
-	/** 32 bytes each, in an order that nobody can guess, with others between them that stand for no record. */
+	/** The 32-byte hashes, padded with random ones, in a secret random order. */
 	readonly hashes: Uint8Array;
-	/** By record: the place of its hash; -1 where the key cannot be read, or is no one record's. */
+	/** For each record, the index of its hash, or -1 if its key is unreadable or not unique. */
 	readonly placeOf: Int32Array;
 }
 
 /**
- * @param keys by record, as the organization wrote them; one that several records have stands for none
- * @param context of the hashes: the same at all organizations, and another one in another job
- * @param publicRecords the dataset's public size, which the hashes are padded to
- * @throws AlthingError `data.changed` for more keys than that
+ * Hashes, pads and shuffles an organization's keys.
+ * @param keys one per record, as written; a key that several records share matches nothing
+ * @param context the hash domain, the same at all organizations and unique to the job
+ * @param publicRecords the dataset's public size, to which the hashes are padded
+ * @throws AlthingError `data.changed` if there are more keys than that
  */
 export function keyRecords(
 	keys: readonly string[],
@@ -60,11 +65,14 @@ export function keyRecords(
 	return { hashes, placeOf };
 }
 
-/** Which records all have, in an order that is the same everywhere. */
+/** The records of the intersection, in an order that all parties share. */
 export interface CommonOrder {
-	/** rows[i] is the own record that is the i-th common one. */
+	/** rows[i] is the local record at position i of the intersection. */
 	readonly rows: Int32Array;
-	/** Equal where the common records and their order are; 32 bytes that nobody else can guess. */
+	/**
+	 * 32 bytes that are equal at parties with the same records in the same order, and that outsiders cannot
+	 * guess.
+	 */
 	readonly digest: Uint8Array;
 }
 
@@ -101,7 +109,10 @@ export function requireAllFound(list: Uint8Array, found: number): void {
 		);
 }
 
-/** Places of own keys that are on a list of common ones, as `PlaceBits` has them. @param hashes of own keys */
+/**
+ * Returns the indices of the local keys that are in the intersection, as the bytes of a `PlaceBits`.
+ * @param hashes of the local keys
+ */
 export function commonPlaces(list: Uint8Array, hashes: Uint8Array): Uint8Array {
 	const { own, others } = tagsFor(list, namesOf(hashes));
 	const places = new PlaceBits(own.length / TAG_BYTES);
@@ -123,12 +134,12 @@ export function orderByKey(keys: readonly string[], context: Uint8Array): Common
 	};
 }
 
-/** A random permutation of the places below `count`: an order by keys, or by their hashes, would tell of them. */
+/** Returns a random permutation. Ordering by keys or their hashes would leak them. */
 function randomOrder(count: number): Uint32Array {
 	const order = Uint32Array.from({ length: count }, (_, i) => i);
 	const random = new BigUint64Array(randomBytes(8 * count).buffer);
 	for (let i = count - 1; i > 0; i--) {
-		// Off from even chances by 2^-39 at most.
+		// The modulo bias is at most 2^-39.
 		const j = Number((random[i] as bigint) % BigInt(i + 1));
 		[order[i], order[j]] = [order[j] as number, order[i] as number];
 	}

@@ -15,7 +15,7 @@ import { shownCount } from "./shownCount.ts";
 const organization = z.string().max(64).refine(isPeerId, "must be a peer ID, as shown by `althing peers`");
 const different = (peers: readonly string[]) => new Set(peers).size === peers.length;
 
-/** Of one organization. */
+/** The maximum number of keys in one organization's list. */
 const MAX_KEYS = 20_000_000;
 
 export const psiJobSchema = z
@@ -223,12 +223,12 @@ interface Compared {
 	readonly results: { readonly value?: { readonly steps: number } | undefined };
 }
 
-/** Keys that a record stands for, and what it changes a number by that is told. */
+/** Returns the number of steps of a sum, or 1. It is also the sensitivity of a count or sum. */
 export function stepsOf({ results }: Pick<Compared, "results">): number {
 	return results.value?.steps ?? 1;
 }
 
-/** That are compared, of one organization. */
+/** Returns the maximum number of keys in one organization's list, before noise. */
 export function mostKeys(spec: Compared): number {
 	return spec.data.maximumRecords * stepsOf(spec) * keysARecord(spec.keys);
 }
@@ -254,7 +254,10 @@ export function psiJobHash(spec: PsiJob): Uint8Array {
 	return hashFields("althing/psi-job/1", encodeCanonical(spec as never));
 }
 
-/** Hashes of keys have to be the same in all jobs about one list; keys that are written by other rules make another one. */
+/**
+ * Returns the hash domain of a published list. It is the same in all jobs on that list, and changes with the
+ * key rules.
+ */
 export function publishedContext({ data, keys }: PsiJob): Uint8Array {
 	return hashFields(
 		"althing/psi-published/1",

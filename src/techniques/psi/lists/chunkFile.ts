@@ -21,7 +21,10 @@ export class ChunkFile {
 		this.#chunkBytes = chunkBytes;
 	}
 
-	/** For its owner alone; empty where there was none. @param chunkBytes of the largest chunk */
+	/**
+	 * Opens the file, or creates it with owner-only permissions.
+	 * @param chunkBytes the size of the largest chunk
+	 */
 	static async open(path: string, chunkBytes: number): Promise<ChunkFile> {
 		const file = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
 		const chunks = new ChunkFile(file, chunkBytes);
@@ -31,7 +34,7 @@ export class ChunkFile {
 		return chunks;
 	}
 
-	/** Numbers of those that are there. */
+	/** The numbers of the stored chunks. */
 	get chunks(): ReadonlySet<number> {
 		return this.#chunks;
 	}
@@ -56,7 +59,7 @@ export class ChunkFile {
 	}
 }
 
-/** All chunks of a file that somebody else has open, up to the first that is not there. */
+/** Reads the chunks of a file that is open elsewhere, up to the first missing one. */
 export async function* chunksOf(path: string, chunkBytes: number): AsyncIterable<Uint8Array> {
 	const file = await open(path);
 	try {
@@ -70,7 +73,7 @@ export async function* chunksOf(path: string, chunkBytes: number): AsyncIterable
 	}
 }
 
-/** One of them. */
+/** Reads one chunk, or returns undefined if it is missing. */
 export async function chunkOf(
 	path: string,
 	chunk: number,
@@ -84,7 +87,7 @@ export async function chunkOf(
 	}
 }
 
-/** Writes one of them, without a look at the others. The file is there. */
+/** Writes one chunk to an existing file. */
 export async function putChunk(
 	path: string,
 	chunk: number,

@@ -10,21 +10,21 @@ import { Partitions, wordsOf } from "./partitions.ts";
 import { PlaceBits } from "./placeBits.ts";
 import { SortedLines } from "./sortedLines.ts";
 
-/** Of a hash: enough to tell all keys apart. */
+/** The number of hash words that suffice to distinguish all keys. */
 const SORTED_WORDS = 4;
 
-/** A record here whose key the other organization has, too. */
+/** A local record whose key is in the intersection. */
 export interface CommonRecord {
-	/** Of the key: from 0, the same at both organizations, whatever became of the exchange. */
+	/** The key's zero-based match number, which is the same at both organizations. */
 	readonly match: number;
-	/** From 0, in the order of the source. */
+	/** The record's zero-based index in the source. */
 	readonly record: number;
 	/** First words of the key's hash. */
 	readonly hash: Uint32Array;
 }
 
 /**
- * In the order that both organizations find: by hashes of keys. Records with the same key follow each other.
+ * Yields the records of the intersection, ordered by key hash, so both organizations get the same order.
  * @param directory of the key list
  */
 export async function* commonRecords(directory: string, common: PlaceBits): AsyncIterable<CommonRecord> {
@@ -54,9 +54,9 @@ export async function* commonRecords(directory: string, common: PlaceBits): Asyn
 	ordered.remove();
 }
 
-/** What an organization learns. */
+/** The size of a written result. */
 export interface CommonRecords {
-	/** Keys that both have; several for two records with similar names. With passes, only those that are listed. */
+	/** The number of matching keys. Similar names can match by several. With passes, only listed keys count. */
 	readonly matches: number;
 	/** Records here that have them. */
 	readonly records: number;
@@ -69,14 +69,14 @@ export interface CommonFileRequest extends KeyHashing {
 	readonly records: number;
 	/** Of {@link PlaceBits}. */
 	readonly common: Uint8Array;
-	/** Of the file; written durably, in place of what is there. */
+	/** The output file, which is replaced durably. */
 	readonly path: string;
 }
 
 /**
- * Writes a CSV file in UTF-8: which records, by keys as the organization wrote them.
- * @param keys as they were when the list was made
- * @throws AlthingError `data.changed` where they are others now, and what the source throws
+ * Writes the records of the intersection to a UTF-8 CSV file, with their keys as written.
+ * @param keys the same keys that the list was built from
+ * @throws AlthingError `data.changed` if they differ, and any error of the source
  */
 export async function writeCommonRecords(
 	keys: AsyncIterable<readonly string[]>,
@@ -84,7 +84,7 @@ export async function writeCommonRecords(
 ): Promise<CommonRecords> {
 	const expected = await listedPairs(directory);
 	const byRecord = new Partitions(join(directory, "wanted"), { words: 4, sortedWords: 2, expected });
-	// Partitions go by first bits, which numbers of records have only if they are spread.
+	// Partitions use the leading bits, so record numbers are spread over the whole range.
 	const unit = Math.floor(2 ** 32 / Math.max(1, all));
 	let matches = 0;
 	let records = 0;

@@ -7,12 +7,12 @@ import { hashKey } from "../../../../crypto/psi/keyHash.ts";
 const REMEMBERED_KEYS = 65_536;
 
 /**
- * Each key stands for as many as there are steps. The organization whose values are added up has only so many of a key's
- * in common with the other one as its value has steps, so that the number of common ones is the sum.
+ * Encodes a sum as a count. Each key is expanded to one key per step. The column's owner lists only as many
+ * of them as the value has steps, so the size of the intersection is the sum.
  */
 export interface SteppedKeys {
 	readonly steps: number;
-	/** Of the organization whose values are added up, at that one. */
+	/** Present only at the organization whose column is summed. */
 	readonly value?: { readonly column: string; readonly largest: number } | undefined;
 }
 

@@ -17,30 +17,30 @@ import { UniqueKeys } from "./uniqueKeys.ts";
 
 /** How keys are hashed: the same at both organizations. */
 export interface KeyHashing {
-	/** Of one job. */
+	/** The hash domain, unique to the job. */
 	readonly context: Uint8Array;
 	readonly forms: KeyForms;
 }
 
 export interface KeyListRequest extends KeyHashing {
-	/** Of this list alone. */
+	/** A directory for this list only. */
 	readonly directory: string;
 	/** The dataset's public size. The list is padded to it, whatever the records are. */
 	readonly maximumRecords: number;
-	/** Of a number that is told; null for none. */
+	/** The noise of a count or sum, or null. */
 	readonly noise: CountNoise | null;
-	/** Of this organization among the two. */
+	/** This party's index, 0 or 1. */
 	readonly place: number;
-	/** The organizations that are told the result. */
+	/** Which parties are recipients. */
 	readonly told: { readonly self: boolean; readonly other: boolean };
-	/** Where a sum is told instead of the records or their number. */
+	/** Present if the result is a sum. */
 	readonly sum?: SteppedKeys | undefined;
 }
 
 export interface ListedKeys {
-	/** As many as the other organization sees, with others between them that stand for no record. */
+	/** The length of the padded list, which the other party sees. */
 	readonly keys: number;
-	/** Keys of no record that the other organization has, too, if it is told a number. */
+	/** The number of dummy keys that will match in the other party's count. */
 	readonly added: number;
 	/** Records that the source has. */
 	readonly records: number;
@@ -59,7 +59,7 @@ const PAIR_BYTES = 8;
 const NO_RECORD = 0xffffffff;
 
 const HASH_WORDS = HASH_BYTES / 4;
-/** What is encrypted of a hash, so that the order of keys tells nothing of them. */
+/** The prefix of a hash that is encrypted to shuffle the list. */
 const HEAD_BYTES = 16;
 /** Random hashes that are drawn at a time. */
 const FILLED_AT_ONCE = 4096;
@@ -117,7 +117,7 @@ export async function listKeys(
 		...(noise !== null && told.self ? commonDummies(context, 1 - self, noise) : []),
 	];
 	for (const dummy of dummies) entries.add(dummy, NO_RECORD);
-	// What stands for no record is as random as a hash.
+	// Padding is indistinguishable from hashes.
 	for (let left = padded - different; left > 0; left -= FILLED_AT_ONCE) {
 		const random = randomBytes(Math.min(left, FILLED_AT_ONCE) * HASH_BYTES);
 		for (let at = 0; at < random.length; at += HASH_BYTES)
@@ -145,7 +145,9 @@ function* uniqueParts(dealt: Partitions, unique: UniqueKeys): Generator<SortedPa
 	}
 }
 
-/** By a secret encryption of the first half of their hashes: random to others, and the same for the same key. */
+/**
+ * Shuffles entries by encrypting the first half of each hash under a secret key. Equal keys stay adjacent.
+ */
 class ShuffledEntries {
 	readonly #to: Partitions;
 	readonly #cipher: Cipheriv;
@@ -226,7 +228,7 @@ function writeList(directory: string, parts: Iterable<SortedPart>, decipher: Dec
 	}
 }
 
-/** Of the entries in order, whether it has another key than the one before. */
+/** Whether sorted entry `i` has a different key than its predecessor. */
 function isNew(entries: Uint32Array, order: Uint32Array, i: number): boolean {
 	if (i === 0) return true;
 	const [a, b] = [(order[i] as number) * (HASH_WORDS + 1), (order[i - 1] as number) * (HASH_WORDS + 1)];
@@ -245,7 +247,7 @@ export async function hashesFrom(directory: string, from: number, count: number)
 	}
 }
 
-/** How often a record has a key of the list: a record may have several, and a key several records. */
+/** Returns the number of (record, key) pairs. A record may have several keys, and a key several records. */
 export async function listedPairs(directory: string): Promise<number> {
 	const { size } = await stat(join(directory, RECORDS));
 	return size / PAIR_BYTES;

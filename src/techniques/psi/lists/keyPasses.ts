@@ -9,11 +9,11 @@ import type { KeyReport } from "../report/schema.ts";
 import { type CommonFileRequest, type CommonRecords, writeCommonRecords } from "./commonRecords.ts";
 import { type KeyListRequest, type ListedKeys, listKeys } from "./keyList.ts";
 
-/** By kind of pass: what it is told, and what comes of it. */
+/** The request and result of each kind of pass. */
 interface KeyPasses {
 	/** Hashes all keys. */
 	readonly list: { readonly request: KeyListRequest; readonly result: ListedKeys };
-	/** Writes common records for people. */
+	/** Writes the intersection to a CSV file. */
 	readonly write: { readonly request: CommonFileRequest; readonly result: CommonRecords };
 	/** Reports to the operator how keys are read. */
 	readonly report: { readonly request: KeyReportRequest; readonly result: KeyReport };

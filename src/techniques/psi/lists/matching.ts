@@ -8,11 +8,11 @@ const TAG_WORDS = TAG_BYTES / 4;
 type Chunks = AsyncIterable<Uint8Array>;
 
 /**
- * @param own tags of own keys in the order of their list, {@link TAG_BYTES} each
- * @param others the other organization's, in any order
- * @property directory where files may be made
- * @property keys of each list, from above
- * @returns places of own keys that both have: one for each of the other's
+ * Returns the indices of the local keys that match, at most one for each of the other party's tags.
+ * @param own the local tags in list order, {@link TAG_BYTES} each
+ * @param others the other party's tags, in any order
+ * @property directory for temporary files
+ * @property keys an upper bound on each list's length
  */
 export async function matchedPlaces(
 	own: Chunks,
@@ -50,7 +50,7 @@ export async function matchedPlaces(
 	return matched;
 }
 
-/** The same tags in ascending order, which tells nothing of whose they are. */
+/** Sorts tags, which hides the key that each belongs to. */
 export async function* sortedTags(
 	tags: Chunks,
 	{ directory, keys }: { readonly directory: string; readonly keys: number },

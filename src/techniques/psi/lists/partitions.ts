@@ -5,15 +5,15 @@
 import { appendFileSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { AlthingError } from "../../../../crypto/error.ts";
 
-/** Of a part, if the first bits of the entries are random: some MiB. */
+/** The expected entries per partition (a few MiB), if their leading bits are uniform. */
 const PART_ENTRIES = 2 ** 17;
-/** The same first bits in so many more entries are no accident. */
+/** A partition this large cannot arise by chance. */
 const MAX_PART_ENTRIES = 2 ** 21;
 /** Of a part, before they are written to its file. */
 const BUFFER_BYTES = 2 ** 16;
 const WORD_BYTES = 4;
 
-/** Entries of one part, as many words each, and their places in ascending order; equal ones in the order they came in. */
+/** A partition's entries, and their indices in stable ascending order. */
 export interface SortedPart {
 	readonly entries: Uint32Array;
 	readonly order: Uint32Array;
@@ -28,10 +28,10 @@ export class Partitions {
 	readonly #filled: Uint32Array;
 
 	/**
-	 * @param path that files' names begin with; what an earlier process left there is removed
-	 * @property words of 32 bits that an entry has
-	 * @property sortedWords the first so many decide the order
-	 * @property expected number of entries, from above
+	 * @param path the prefix of the files' names; leftovers of an earlier process are removed
+	 * @property words the 32-bit words per entry
+	 * @property sortedWords the number of leading words that form the sort key
+	 * @property expected an upper bound on the number of entries
 	 */
 	constructor(
 		path: string,
@@ -103,14 +103,15 @@ function sortedPlaces(entries: Uint32Array, words: number, sortedWords: number):
 			"psi.same_keys",
 			"Millions of records have the same key, so the key does not identify them. Register the dataset with another key column.",
 		);
-	// Numbers are sorted many times as fast as by a comparison: the first word and the place fill the 53 bits of one.
+	// A numeric sort is much faster than a comparator. The first word and the index fit the 53 bits of a
+	// double.
 	const numbers = new Float64Array(count);
 	for (let i = 0; i < count; i++)
 		numbers[i] = (entries[i * words] as number) * MAX_PART_ENTRIES + (i % MAX_PART_ENTRIES);
 	numbers.sort();
 	const order = Uint32Array.from(numbers, (number) => number % MAX_PART_ENTRIES);
 	const firstOf = (i: number) => entries[(order[i] as number) * words];
-	// Few have the same first word, unless somebody has chosen them. Those that are equal stay in the order they came in.
+	// Ties in the first word are rare unless an adversary chose the entries. The sort is stable.
 	for (let from = 0, to = 1; from < count; from = to++) {
 		while (to < count && firstOf(to) === firstOf(from)) to++;
 		if (to - from > 1)
@@ -121,7 +122,7 @@ function sortedPlaces(entries: Uint32Array, words: number, sortedWords: number):
 	return order;
 }
 
-/** By so many words that begin at `i` and at `j`: below zero where those of `a` come first, zero where they are alike. */
+/** Compares `words` words of `a` from `i` with those of `b` from `j`, like a sort comparator. */
 export function compared(a: Uint32Array, i: number, b: Uint32Array, j: number, words: number): number {
 	for (let word = 0; word < words; word++) {
 		const difference = (a[i + word] as number) - (b[j + word] as number);
@@ -130,7 +131,7 @@ export function compared(a: Uint32Array, i: number, b: Uint32Array, j: number, w
 	return 0;
 }
 
-/** Words of bytes that may begin anywhere. */
+/** Views bytes as 32-bit words, copying them if they are unaligned. */
 export function wordsOf(bytes: Uint8Array): Uint32Array {
 	return bytes.byteOffset % WORD_BYTES === 0
 		? new Uint32Array(bytes.buffer, bytes.byteOffset, bytes.length / WORD_BYTES)

@@ -3,7 +3,7 @@ export class PlaceBits {
 	/** The lowest bit of the first byte is the first place's. */
 	readonly bytes: Uint8Array;
 
-	/** @param of places, or bytes that another one has */
+	/** @param of the number of bits, or existing bytes */
 	constructor(of: number | Uint8Array) {
 		this.bytes = typeof of === "number" ? new Uint8Array(Math.ceil(of / 8)) : of;
 	}
