@@ -1,8 +1,8 @@
-#' An Althing node from R: its jobs, budgets, models and events
+#' R client for an Althing node
 #'
-#' [althing_connect()] calls a node, [althing_follow()] and [althing_events()] tell what happens there,
+#' [althing_connect()] connects to a node, [althing_follow()] and [althing_events()] report its activity, and
 #' [althing_weights()] reads models. [glm_model()] and [althing_train()] fit generalized linear models with other
-#' organizations, and [ds.mean()] and its like ask for aggregates, as in DataSHIELD.
+#' organizations, and [ds.mean()] and related functions run DataSHIELD-style aggregate queries.
 #'
 #' @keywords internal
 "_PACKAGE"

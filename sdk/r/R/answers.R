@@ -1,4 +1,4 @@
-# What R makes no difference between, and JSON does: a list of one, and an empty object.
+# Conversion between R and JSON. Unlike R, JSON distinguishes one-element lists and empty objects.
 as_array <- function(value) {
   if (is.null(value) || is.list(value) && !is.data.frame(value) || is.matrix(value)) return(value)
   if (is.data.frame(value)) return(lapply(seq_len(nrow(value)), function(row) unname(as.list(value[row, ]))))
@@ -32,15 +32,15 @@ with_vectors <- function(value) {
   if (isScalar && (length(kinds) == 1 || setequal(kinds, c("integer", "double")))) I(unlist(value)) else value
 }
 
-#' Answers of a node as data frames
+#' Convert a node's results to data frames
 #'
-#' The rows of an answer: its only list of rows, `history` of a job, or `rows` of a report. Any list of rows within an
-#' answer can be taken by itself. Times become `POSIXct`. A metric's interval, such as `accuracyInterval`, becomes
+#' Returns a result's rows: its only list of rows, a job's `history`, or a report's `rows`. A nested list of rows
+#' can also be converted directly. Times become `POSIXct`. A metric's interval, such as `accuracyInterval`, becomes
 #' the two columns `accuracyLow` and `accuracyHigh`.
 #'
-#' @param x An answer, or a list of rows within one.
+#' @param x A result, or a list of rows within one.
 #' @param ... Not used.
-#' @return A data frame with a row for each of them; an error where an answer has several lists of rows, or none.
+#' @return A data frame. It is an error if the result has several lists of rows, or none.
 #' @examples
 #' \dontrun{
 #' as.data.frame(node$job$list())                          # a row for each job
@@ -55,7 +55,7 @@ as.data.frame.althing_answer <- function(x, ...) {
   if (length(preferred) > 0) lists <- preferred[1]
   if (length(lists) != 1) {
     found <- if (length(lists) == 0) "none" else toString(lists)
-    stop("The answer has no single list of rows, but ", found, ": as.data.frame(answer$...) takes one.")
+    stop("Expected exactly one list of rows, but found ", found, ". Choose one with as.data.frame(answer$...).")
   }
   as.data.frame.althing_rows(x[[lists]])
 }

@@ -29,13 +29,13 @@ problem <- function(response) {
   if (is.list(said) && is.character(said$detail) && is.character(said$code)) {
     return(refusal(said$detail, said$code, said$facts, status))
   }
-  refusal(sprintf("The answer has status %d and is none of a node.", status), "node.other_server", status = status)
+  refusal(sprintf("The response has status %d and did not come from an Althing node.", status), "node.other_server", status = status)
 }
 
 unreachable <- function(where, error) {
   said <- conditionMessage(if (is.null(error$parent)) error else error$parent)
   refusal(
-    sprintf("No node answers at %s (%s). Is it running? `althing start` starts it.", where, said),
+    sprintf("Cannot reach a node at %s (%s). If it is not running, start it with `althing start`.", where, said),
     "node.unreachable"
   )
 }

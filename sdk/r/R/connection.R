@@ -3,19 +3,19 @@ CALL_SECONDS <- 150
 
 #' Connect to an Althing node
 #'
-#' Without arguments it finds what the command line finds: `ALTHING_URL` or `ALTHING_SOCKET`, `ALTHING_TOKEN_FILE`,
-#' `ALTHING_DATA_DIR`, else `~/.althing`.
+#' Without arguments, it uses the command line's defaults: `ALTHING_URL` or `ALTHING_SOCKET`, `ALTHING_TOKEN_FILE`,
+#' and `ALTHING_DATA_DIR` or `~/.althing`.
 #'
 #' @param directory The node's data directory.
-#' @param url `https://HOST:PORT`, where the node's `rpc.http` is configured; `http://` for loopback addresses alone.
-#' @param token As `althing token create` shows it; the data directory's own by default.
-#' @param certificate_authority A PEM file, where an authority of your own signed the node's certificate.
-#' @return The node. `node$job$submit(spec = ...)` calls the method `job.submit`, and so for all
+#' @param url `https://HOST:PORT`, as configured in the node's `rpc.http`. Only loopback addresses may use `http://`.
+#' @param token A token from `althing token create`. Defaults to the token in the data directory.
+#' @param certificate_authority A PEM file, if a private CA signed the node's certificate.
+#' @return The node. `node$job$submit(spec = ...)` calls the method `job.submit`, and likewise for all
 #'   [methods][althing_methods]; `node$call("job.submit", spec = ...)` also calls methods that are newer than this
 #'   package.
 #'
-#'   What a node refuses is an error of the class that the documentation of its methods names:
-#'   `tryCatch(..., data.not_found = function(refused) refused$facts)`. All are of class `althing_error`, also
+#'   If the node refuses a call, the error's class is its error code, as documented for each method:
+#'   `tryCatch(..., data.not_found = function(refused) refused$facts)`. All errors also have the class `althing_error`, including
 #'   `node.unreachable`, `node.no_token` and `node.bad_address`.
 #' @examples
 #' \dontrun{
@@ -53,20 +53,20 @@ read_token <- function(path) {
   if (file.access(path, 4) == 0) return(trimws(readLines(path, 1, warn = FALSE)))
   stop(refusal(
     paste0(
-      "There is no token to be read at ", path, ". Name the node's data directory, which you must own, ",
-      "or give the `token` that `althing token create NAME --role ROLE` shows."
+      "Cannot read a token at ", path, ". Pass the node's data directory, which you must own, ",
+      "or a `token` from `althing token create NAME --role ROLE`."
     ),
     "node.no_token"
   ))
 }
 
-# A token in the clear belongs to whoever listens.
+# An eavesdropper could steal a token that is sent unencrypted.
 checked_url <- function(url) {
   if (grepl("^(https://[^/?#@]+|http://(127\\.0\\.0\\.1|\\[::1\\]|localhost)(:[0-9]+)?)/?$", url)) {
     return(sub("/$", "", url))
   }
   stop(refusal(
-    paste(url, "is no address of a node: https://HOST:PORT, or http:// with a loopback address."),
+    paste(url, "is not a valid node address. Use https://HOST:PORT, or http:// with a loopback address."),
     "node.bad_address"
   ))
 }

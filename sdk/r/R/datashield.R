@@ -1,27 +1,27 @@
-#' Aggregates, as in DataSHIELD
+#' DataSHIELD-style aggregate queries
 #'
-#' Functions that users of DataSHIELD know. They return figures about all records together, never a single record.
-#' Instead of thresholds for small counts, answers have noise, and each answer is charged to the data set's privacy
-#' budget. Each organization's policy decides which questions are answered automatically, and which need a person's
+#' These functions follow DataSHIELD's interface. They return aggregate statistics, never individual records.
+#' Instead of thresholds for small counts, answers have noise, and each answer is charged to the dataset's privacy
+#' budget. Each organization's policy decides which queries are answered automatically, and which need a person's
 #' approval.
 #'
-#' Bounds, categories and classes are those of the data description, which is public.
+#' Bounds, categories and classes come from the dataset's schema, which is public.
 #'
-#' @param x,rvar,cvar,stvar,y A column: `"icu$age"`, of the data set `icu`. `ds.length` takes a data set alone as well.
-#' @param epsilon Privacy loss of an answer for each record. `options(althing.epsilon = 0.5)` sets it for a session.
-#'   `Inf` asks `ds.cor` and `ds.glm` for exact results, which charter and policies have to allow.
-#' @param type `"combine"` asks all organizations of the federation together, `"own"` this organization's own records.
-#'   There is no `"split"`: nobody sees the figures of another organization.
-#' @param datasources A node, from [althing_connect()]; the one of this machine by default.
+#' @param x,rvar,cvar,stvar,y A dataset and column, such as `"icu$age"`. `ds.length` also accepts a dataset name.
+#' @param epsilon The privacy loss per record. `options(althing.epsilon = 0.5)` sets it for a session.
+#'   `Inf` asks `ds.cor` and `ds.glm` for exact results, which the charter and policies must allow.
+#' @param type `"combine"` queries the whole federation, and `"own"` only this organization's records.
+#'   There is no `"split"`, because another organization's statistics are never revealed.
+#' @param datasources A node, from [althing_connect()]. Defaults to the local node.
 #' @param breaks Edges of the bins, from public knowledge; by default ten bins between the column's bounds. A bin includes
 #'   its lower edge, as with `hist(right = FALSE)`. Values outside the edges are not counted.
-#' @param probs Fractions of the records.
-#' @return Data frames with a 95 % interval `low`, `high` of the noise alone; `ds.table` a table with the standard error
+#' @param probs The quantiles to compute, as probabilities.
+#' @return Data frames with a 95 % interval `low`, `high` that covers only the noise. `ds.table` returns a table with the standard error
 #'   of its counts as an attribute. Counts may be negative or fractional: if they were rounded or truncated, their
 #'   sums would be wrong.
 #'
 #'   `ds.glm` is a list with the matrix `coefficients`. With a finite `epsilon` its standard errors cover the noise
-#'   only, not the sampling of records. What is undefined, such as the slope of a constant column, is `NA`.
+#'   only, not the sampling of records. An undefined value, such as the slope of a constant column, is `NA`.
 #' @examples
 #' \dontrun{
 #' options(althing.epsilon = 0.5)
@@ -70,7 +70,7 @@ ds.quantileMean <- function(x, probs = c(0.05, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95),
 ds.table <- function(rvar, cvar = NULL, stvar = NULL, type = c("combine", "own"),
                      epsilon = getOption("althing.epsilon"), datasources = NULL) {
   places <- lapply(c(rvar, cvar, stvar), place_of, datasources)
-  if (length(unique(vapply(places, `[[`, "", "set"))) > 1) stop("A table is of the columns of one data set.")
+  if (length(unique(vapply(places, `[[`, "", "set"))) > 1) stop("All columns of a table must belong to one dataset.")
   cells <- lapply(places, categories)
   by <- Map(function(place, categories) list(column = place$column, categories = I(categories)), places, cells)
   names(cells) <- vapply(places, `[[`, "", "column")
@@ -86,7 +86,7 @@ print.ds_table <- function(x, ...) {
   error <- attr(x, "standard.error")
   attr(x, "standard.error") <- NULL
   print(structure(x, class = "table"), ...)
-  cat("Standard error of each count, by noise: ", format(error, digits = 3), "\n", sep = "")
+  cat("Standard error of each count from the noise: ", format(error, digits = 3), "\n", sep = "")
   invisible(x)
 }
 
@@ -107,7 +107,7 @@ ds.histogram <- function(x, breaks = NULL, type = c("combine", "own"), epsilon =
 #' @export
 ds.cor <- function(x, y, epsilon = getOption("althing.epsilon"), datasources = NULL) {
   places <- lapply(list(x, y), place_of, datasources)
-  if (places[[1]]$set != places[[2]]$set) stop("A correlation is of two columns of one data set.")
+  if (places[[1]]$set != places[[2]]$set) stop("Both columns of a correlation must belong to one dataset.")
   answer <- compute(places[[1]], list(name = "correlation", columns = lapply(places, measured)), epsilon)
   found <- answer$correlations[[1]]$correlation
   if (is.list(found)) estimates(list(correlation = found)) else found %||% NA_real_
@@ -116,13 +116,13 @@ ds.cor <- function(x, y, epsilon = getOption("althing.epsilon"), datasources = N
 #' @rdname datashield
 #' @param formula `y ~ a + b`, of numeric columns. For categories, interactions and other families train a
 #'   [glm_model()].
-#' @param data Name of the data set.
+#' @param data The name of the dataset.
 #' @export
 ds.glm <- function(formula, data, epsilon = getOption("althing.epsilon"), datasources = NULL) {
   terms <- attr(stats::terms(formula), "term.labels")
   isPlain <- length(formula) == 3 && setequal(all.vars(formula), c(terms, as.character(formula[[2]])))
   if (!isPlain || attr(stats::terms(formula), "intercept") == 0) {
-    stop("ds.glm fits y ~ a + b by least squares, of columns as they are. For others see ?glm_model and ?althing_train.")
+    stop("ds.glm fits y ~ a + b by least squares, on untransformed columns. For other models, see ?glm_model and ?althing_train.")
   }
   columns <- lapply(paste0(data, "$", c(as.character(formula[[2]]), terms)), place_of, datasources)
   program <- list(
@@ -147,7 +147,7 @@ linear_table <- function(answer) {
 place_of <- function(x, datasources, anywhere = FALSE) {
   node <- datasources %||% althing_connect()
   parts <- strsplit(x, "$", fixed = TRUE)[[1]]
-  if (!anywhere && length(parts) != 2) stop("Name a column of a data set, such as \"icu$age\".")
+  if (!anywhere && length(parts) != 2) stop("Name a column of a dataset, such as \"icu$age\".")
   described <- node$data$show(name = parts[1])
   list(node = node, set = parts[1], column = parts[2], described = described)
 }
@@ -165,7 +165,7 @@ about <- function(place) {
     known <- if (!is.na(at)) list(list(bounds = bounds[[1]]))
   }
   if (length(known) == 1) return(known[[1]])
-  stop("Data set ", place$set, " has no column ", place$column, ".")
+  stop("Dataset ", place$set, " has no column ", place$column, ".")
 }
 
 measured <- function(place) {
@@ -178,13 +178,13 @@ categories <- function(place) {
   about <- about(place)
   if (identical(about$kind, "yes-no")) return(c("no", "yes"))
   found <- about$classes %||% about$values
-  if (is.null(found)) stop("Column ", place$column, " has no categories: ds.histogram() counts numbers.")
+  if (is.null(found)) stop("Column ", place$column, " has no categories. Use ds.histogram() for numeric columns.")
   as.character(found)
 }
 
 checked_epsilon <- function(epsilon) {
   if (is.numeric(epsilon) && length(epsilon) == 1 && epsilon > 0) return(epsilon)
-  stop("Say what the answer may tell about each record: epsilon = 0.5, or once options(althing.epsilon = 0.5).")
+  stop("Set the privacy loss, for example with epsilon = 0.5 or options(althing.epsilon = 0.5).")
 }
 
 promise_of <- function(epsilon) list(epsilon = epsilon, delta = getOption("althing.delta", 1e-6))
@@ -198,7 +198,7 @@ ask_moment <- function(kind, x, epsilon, type, datasources) {
 
 ask <- function(place, question, epsilon, type) {
   if (!is.finite(checked_epsilon(epsilon))) {
-    stop("This question is answered with a finite epsilon alone. docs/mpc.md has programs with exact results.")
+    stop("This query requires a finite epsilon. For exact results, see docs/how-to/mpc.md.")
   }
   question$privacy <- promise_of(epsilon)
   if (type == "own") return(place$node$query$ask(dataset = place$set, query = question)$answer)
@@ -218,11 +218,11 @@ answer_to_job <- function(place, job) {
   job <- c(list(name = paste0("r-", place$set), data = list(set = place$set)), job)
   job <- until_ended(place$node, place$node$job$submit(spec = job)$id)
   if (job$state == "completed") return(job$answer)
-  stop(refusal(paste0("The question was not answered: ", job$reason %||% job$state), paste0("job.", job$state)))
+  stop(refusal(paste0("The query was not answered: ", job$reason %||% job$state), paste0("job.", job$state)))
 }
 
 too_few <- function() {
-  refusal("There are too few records to tell this through the noise. The question is charged all the same.", "query.too_few")
+  refusal("There are too few records for a meaningful answer with this noise. The query was still charged.", "query.too_few")
 }
 
 estimates <- function(found) {

@@ -4,9 +4,9 @@ SILENCE_SECONDS <- 60
 PATIENCE_SECONDS <- 60
 PAUSE_SECONDS <- 1
 
-#' Events of a node, as they happen
+#' Stream a node's events
 #'
-#' Resumes by itself after an interruption, from the last event on.
+#' Reconnects automatically after an interruption, and resumes after the last event.
 #'
 #' @param node A node, from [althing_connect()].
 #' @param on_event A function of one event, a list of `id`, `type`, `at`, `job` and `data`. The first result that is

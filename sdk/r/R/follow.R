@@ -1,4 +1,4 @@
-# A failed or waiting job may go on; the others never do.
+# A failed or waiting job may resume; the others never do.
 ENDED <- c("completed", "aborted", "rejected", "failed")
 CURVES <- c(evaluationLoss = "loss", accuracy = "accuracy", meanError = "off by", epsilonSpent = "epsilon")
 
@@ -9,7 +9,7 @@ CURVES <- c(evaluationLoss = "loss", accuracy = "accuracy", meanError = "off by"
 #' @param node A node, from [althing_connect()].
 #' @param job A job's id.
 #' @param plot Whether curves are drawn on the current graphics device after each round.
-#' @return The job as it ended, invisibly: `as.data.frame` has a row for each round.
+#' @return The finished job, invisibly. `as.data.frame` converts it to one row per round.
 #' @export
 althing_follow <- function(node, job, plot = interactive()) {
   shown <- character()

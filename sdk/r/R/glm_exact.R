@@ -1,6 +1,6 @@
-# The exact fit: iteratively reweighted least squares as in glm(), from secure sums.
+# The exact fit: iteratively reweighted least squares as in glm(), with secure aggregation.
 #
-# Secure sums are fixed-point numbers with about seven digits. So organizations compute in a basis in which the last
+# The aggregates are fixed-point numbers with about seven digits. So organizations compute in a basis in which the last
 # round's information matrix is the identity, and in units of its deviance: every value then has a known size, however
 # loose the bounds or correlated the columns. The first round only counts records.
 

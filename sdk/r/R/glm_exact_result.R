@@ -21,7 +21,7 @@ exact_problem <- function(state) {
   if (is_separated(state)) {
     return(paste(
       "Some terms separate the outcomes, as a level without events does. Their coefficients have no finite estimate,",
-      "and the standard errors of these mean nothing. Merge such levels, or leave the terms out."
+      "and their standard errors are meaningless. Merge such levels, or leave the terms out."
     ))
   }
   if (state$converged) return(character())

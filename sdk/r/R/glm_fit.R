@@ -1,7 +1,7 @@
-#' Train a model in an organization's jobs
+#' Fit a generalized linear model with federated learning
 #'
-#' Waits for a job that names this trainer, works on its rounds, and returns the fitted model. Each organization calls it
-#' beside its own node, on its own records, which stay there. Interrupt it to stop waiting.
+#' Waits for a job that names this trainer, trains its rounds, and returns the fitted model. Each organization calls it
+#' on its node's machine, and its records never leave it. Interrupt it to stop waiting.
 #'
 #' The organization must have approved the code: `node$trainer$add(name = "icu", folder = "/srv/icu")`.
 #'
@@ -9,7 +9,7 @@
 #' @param model From [glm_model()].
 #' @param data A data frame with this organization's records, one per row. The node recognizes records by all
 #'   columns in their order: keep both for all models of the same records, so that they share one privacy budget.
-#' @param job From [glm_job()]: submitted as soon as the node knows this process. Only one organization passes it, once
+#' @param job From [glm_job()]: submitted as soon as this process has attached. Only one organization passes it, once
 #'   the others are waiting.
 #' @param directory The node's data directory; `ALTHING_DATA_DIR` or `~/.althing` by default.
 #' @return An object of class `althing_glm`, with [summary()], [coef()], [vcov()] and [predict()].
@@ -36,7 +36,7 @@ althing_train <- function(name, model, data, job = NULL, directory = NULL) {
   attached <- function() {
     if (!is.null(node)) register(node, name, model, length(trainer$digests) / 32)
     if (!is.null(job)) {
-      if (is.null(node)) stop("The job needs the node's token: submit it where `althing job submit` works.")
+      if (is.null(node)) stop("Submitting the job requires the node's token. Run this where `althing job submit` works.")
       job <- node$job$submit(spec = job)
       message("Submitted job ", job$id, ".")
     }
@@ -68,12 +68,12 @@ register <- function(node, name, model, records) {
     node$data$remove(name = name)
   }
   node$data$add(name = name, path = path, description = description)
-  message("Registered ", records, " records as data set ", name, ".")
+  message("Registered ", records, " records as dataset ", name, ".")
 }
 
 #' The fit of a finished job
 #'
-#' Returns what [althing_train()] returned, from the model that the node has stored.
+#' Rebuilds the result of [althing_train()] from the model stored on the node.
 #'
 #' @param node A node, from [althing_connect()].
 #' @param job A job's id.
@@ -132,7 +132,7 @@ cautions_of <- function(fit) {
     if (is.na(fit$converged)) {
       "The fit may not have converged, and may estimate levels that no record has: only jobs from glm_job() check that."
     },
-    if (isTRUE(fit$holds_out)) "The fit leaves out the held-out fifth of the records: `training$records` is not \"all\".",
+    if (isTRUE(fit$holds_out)) "The fit leaves out the test set, a fifth of the records: `training$records` is not \"all\".",
     if (isTRUE(fit$organizations < fit$participants)) {
       paste0("Only ", fit$organizations, " of ", fit$participants, " organizations contributed to the final rounds.")
     },

@@ -1,9 +1,9 @@
 #' A job that fits a generalized linear model
 #'
-#' A list like a job file (`docs/jobs.md`). The job uses all complete records, including those that other jobs hold out, so
-#' it reports no held-out metrics, and with `epsilon` it is charged to both parts of the dataset's budget.
+#' Builds a job specification as a list. The job uses all complete records, including those that other jobs hold out, so
+#' it reports no test metrics, and with `epsilon` it is charged to both parts of the dataset's budget.
 #'
-#' Without `epsilon` the sums are exact, which organizations have to allow. Coefficients, standard errors, deviance and
+#' Without `epsilon` the sums are exact, which the organizations must allow. Coefficients, standard errors, deviance and
 #' degrees of freedom equal those of `glm` on the pooled records.
 #'
 #' With `epsilon` the fit is differentially private, and has no standard errors. With six coefficients it typically differs
@@ -16,7 +16,7 @@
 #' @param model From [glm_model()].
 #' @param epsilon,delta The job's privacy loss for each record.
 #' @param records With `epsilon`: about how many records all organizations have together, from public knowledge. An
-#'   organization that alone has more refuses the job. A number that is much too large adds noise.
+#'   organization with more records than this refuses the job. A number that is much too large adds noise.
 #' @return A job for [althing_train()] or `node$job$submit(spec = ...)`. It has 25 rounds, or 40 with `epsilon`. A private
 #'   fit needs all 40, and gains little from more.
 #' @export
@@ -36,7 +36,7 @@ glm_job <- function(name, model, epsilon = NULL, records = NULL, delta = 1e-6) {
     job$aggregation$updateNormBound <- 1
     return(job)
   }
-  if (is.null(records)) stop("Say about how many `records` all organizations have together.")
+  if (is.null(records)) stop("Pass `records`, a public estimate of the total number of records of all organizations.")
   job$training$rounds <- SUM_ROWS
   job$training$expectedBatch <- records
   job$privacy <- list(mechanism = "distributed_gaussian", epsilon = epsilon, delta = delta, samplingRate = 1, clippingNorm = 1)

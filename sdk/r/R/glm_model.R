@@ -16,18 +16,18 @@ LINKS <- list(
 #' All organizations must write it identically, as part of the code that each of them approves.
 #'
 #' Columns of the design are scaled by bounds and levels only, never by records, and so are bases such as
-#' [stats::poly()] and `splines::ns()`: they are the same at every organization. Values beyond the bounds count as the
+#' [stats::poly()] and `splines::ns()`: they are the same at every organization. Values beyond the bounds are clamped to the
 #' bound, with a message that says how many there are. Coefficients are in the variables' own units.
 #'
 #' @param formula As for `glm`: interactions, functions of variables, `offset()`. Its variables are columns of the data.
 #' @param family `gaussian()`, `binomial()` with link logit, probit, cloglog or cauchit, `poisson()`, or
 #'   `Gamma(link = "log")`.
-#' @param bounds The least and the largest value of each numeric variable, by name: from public knowledge, since the
-#'   largest value in a data set belongs to a person.
+#' @param bounds The minimum and maximum of each numeric variable, by name. Use public knowledge, because the
+#'   largest value in a dataset belongs to a person.
 #' @param levels The levels of each categorical variable, by name; the first one is the reference. The response of a
 #'   binomial model has two, and is 1 for the second; without levels it has to be 0 or 1, or logical.
 #' @param weights Prior weights, as a one-sided formula: `~ hours`.
-#' @param contrasts As for `glm`; `contr.treatment`, and `contr.poly` for no variable, whatever `options()` say.
+#' @param contrasts As for `glm`. The default is `contr.treatment` for every variable, regardless of `options()`.
 #' @return A model for [althing_train()].
 #' @examples
 #' glm_model(died ~ age * ward + log1p(lactate), binomial(),
@@ -42,7 +42,7 @@ glm_model <- function(formula, family = stats::gaussian(), bounds = list(), leve
   variables <- unique(c(all.vars(formula), all.vars(weights)))
   require_described(variables, bounds, levels)
   if (family$family == "binomial" && (!is.name(formula[[2]]) || length(levels[[response]]) != 2)) {
-    stop("The response of a binomial model is a variable with two levels: the second is told from the first.")
+    stop("The response of a binomial model must have two levels. The model predicts the second.")
   }
   model <- list(
     formula = formula, family = family, response = response, weights = weights,
@@ -86,15 +86,15 @@ checked_family <- function(family) {
   if (is.function(family)) family <- family()
   if (family$link %in% LINKS[[family$family]]) return(family)
   known <- paste0(names(LINKS), " (", vapply(LINKS, toString, ""), ")", collapse = "; ")
-  stop("A ", family$family, " model with link ", family$link, " cannot be trained: take one of ", known, ".")
+  stop("A ", family$family, " model with link ", family$link, " is not supported. Use one of ", known, ".")
 }
 
 response_of <- function(formula) {
   if (length(formula) != 3) stop("The formula has no response: y ~ x.")
-  if ("." %in% all.vars(formula)) stop("Name the variables: what . stands for differs from one file to another.")
+  if ("." %in% all.vars(formula)) stop("Name the variables instead of using a dot, whose meaning can differ between files.")
   response <- all.vars(formula[[2]])
   if (length(response) == 1) return(response)
-  stop("The response has to be of one variable: a record has one outcome.")
+  stop("The response must depend on exactly one variable.")
 }
 
 require_described <- function(variables, bounds, levels) {
@@ -102,15 +102,15 @@ require_described <- function(variables, bounds, levels) {
   if (length(missing) > 0) {
     example <- paste0(missing[1], " = c(LEAST, LARGEST)")
     stop(
-      "Say what is publicly known of ", toString(missing), ": bounds = list(", example, ") for numbers, ",
+      "Provide public bounds or levels for ", toString(missing), ": bounds = list(", example, ") for numbers, ",
       "levels = list(", missing[1], " = c(\"...\", \"...\")) for categories."
     )
   }
   isRange <- function(one) is.numeric(one) && length(one) == 2 && all(is.finite(one)) && one[1] < one[2]
   wrong <- names(bounds)[!vapply(bounds, isRange, NA)]
-  if (length(wrong) > 0) stop("Bounds are a least and a largest number, unlike those of ", toString(wrong), ".")
+  if (length(wrong) > 0) stop("Bounds must be a minimum and a larger maximum. Check ", toString(wrong), ".")
   wrong <- names(levels)[vapply(levels, function(one) length(unique(one)) < 2 || anyDuplicated(one) > 0, NA)]
-  if (length(wrong) > 0) stop("Levels are two different ones or more, unlike those of ", toString(wrong), ".")
+  if (length(wrong) > 0) stop("Levels must be two or more distinct values. Check ", toString(wrong), ".")
 }
 
 MODULUS <- 2147483647
@@ -140,7 +140,7 @@ contrasts_of <- function(frame, given) {
   many <- factors[vapply(frame[factors], nlevels, 0L) > 1000]
   if (length(many) > 0) stop(toString(many), " has a category for each number: give its variable levels, not bounds.")
   unknown <- setdiff(names(given), factors)
-  if (length(unknown) > 0) stop("There are no levels of ", toString(unknown), " to have contrasts.")
+  if (length(unknown) > 0) stop("Contrasts require levels, but none are given for ", toString(unknown), ".")
   chosen <- stats::setNames(as.list(rep("contr.treatment", length(factors))), factors)
   chosen[names(given)] <- given
   chosen
@@ -169,7 +169,7 @@ design_beside <- function(model, reference, data) {
   if (isTRUE(all.equal(rows_of(design, public), reference$design, check.attributes = FALSE))) rows_of(design, -public)
 }
 
-# A column such as x - mean(x) would have one record move all others' values: no privacy could be promised.
+# A column such as x - mean(x) would have one record move all others' values: no privacy could be guaranteed.
 require_separate <- function(model, public, design) {
   reference <- list(points = public[REFERENCE_POINTS, , drop = FALSE], design = rows_of(design, REFERENCE_POINTS))
   # Many copies of the lower or the upper bounds move every mean and quantile.
@@ -177,8 +177,8 @@ require_separate <- function(model, public, design) {
   isSame <- function(rows) !is.null(design_beside(model, reference, public[rows, , drop = FALSE]))
   if (all(vapply(others, isSame, NA))) return()
   stop(
-    "A term of the formula depends on all records together, as x - mean(x) and cut(x, 3) do: write public numbers ",
-    "there, or take scale(), poly() or splines::ns(), which follow from the bounds here."
+    "A term of the formula depends on all records together, as x - mean(x) and cut(x, 3) do. Use public constants ",
+    "instead, or scale(), poly() or splines::ns(), which are computed from the bounds."
   )
 }
 
@@ -231,12 +231,12 @@ print.althing_glm_model <- function(x, ...) {
   invisible(x)
 }
 
-#' The data description of a model's records
+#' The schema of a model's records
 #'
-#' What `node$data$add(name = "icu", path = "trainer://icu", description = glm_description("icu", model))` takes;
-#' [althing_train()] does it by itself.
+#' Use it as in `node$data$add(name = "icu", path = "trainer://icu", description = glm_description("icu", model))`.
+#' [althing_train()] does this automatically.
 #'
-#' @param name Names the description: lower-case letters, digits and hyphens.
+#' @param name The schema's name, in lowercase letters, digits and hyphens.
 #' @param model From [glm_model()].
 #' @return A list.
 #' @export

@@ -7,7 +7,7 @@ usable_records <- function(model, data) {
     missing <- names(known)[vapply(known, anyNA, NA)]
     message(
       sum(!complete), " of ", nrow(data), " records are left out, because ", toString(missing),
-      " is missing or is none of the model's levels."
+      " is missing or is not one of the model's levels."
     )
   }
   if (!any(complete)) stop("No record has a value for every variable of the model.")
@@ -41,7 +41,7 @@ count_clamped <- function(model, data) {
   if (count > 0) {
     message(
       count, " of ", nrow(data), " records have ", toString(names(Filter(any, beyond))),
-      " beyond the model's bounds. Such a value counts as the bound."
+      " beyond the model's bounds. Such values are clamped to the bounds."
     )
   }
   count

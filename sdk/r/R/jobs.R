@@ -1,10 +1,10 @@
 #' Read a job file
 #'
-#' @param path A YAML file, as `althing job submit` takes it.
-#' @return A list for `node$job$submit(spec = ...)`, to be changed first or submitted as it is.
+#' @param path A YAML job file, as for `althing job submit`.
+#' @return A list that you can edit and pass to `node$job$submit(spec = ...)`.
 #' @export
 read_job <- function(path) {
-  if (!requireNamespace("yaml", quietly = TRUE)) stop("Job files are read by the package yaml: install.packages(\"yaml\").")
+  if (!requireNamespace("yaml", quietly = TRUE)) stop("Reading job files requires the yaml package: install.packages(\"yaml\").")
   # As the node reads it: a list of one stays a list, 1e-6 is a number, and no and 01 are texts.
   number <- "^[-+]?([0-9]+\\.?[0-9]*|\\.[0-9]+)[eE][-+]?[0-9]+$"
   text <- function(value) if (grepl(number, value)) as.numeric(value) else value
@@ -13,6 +13,6 @@ read_job <- function(path) {
   whole <- function(value) utils::type.convert(value, as.is = TRUE)
   handlers <- list(seq = as.list, str = text, int = whole, `int#oct` = identity, `bool#yes` = truth, `bool#no` = truth)
   job <- yaml::read_yaml(path, handlers = handlers)
-  if (is.null(names(job))) stop(path, " is no job file: it has no keys.")
+  if (is.null(names(job))) stop(path, " is not a job file. It must be a YAML mapping.")
   job
 }

@@ -2,7 +2,7 @@
 #'
 #' @param node A node, from [althing_connect()].
 #' @param job A job's id.
-#' @param personal Whether to read this organization's own model, if the job trains one.
+#' @param personal Whether to read this organization's personalized model, if the job trains one.
 #' @return A list: `network`, layer by layer, and `weights`, arrays by name, in the network's own shapes: a dense
 #'   layer's scores are `x %*% kernel + bias`. The weights of a [glm_job()] are its rounds' sums, not its coefficients,
 #'   and a warning says so: [glm_result()] returns the fit.
@@ -32,9 +32,9 @@ in_shape <- function(values, shape) {
 #'
 #' @param node A node, from [althing_connect()].
 #' @param job A job's id.
-#' @param directory Where to write. No file there is replaced.
-#' @param format `"onnx"`; `"xgboost"` for models for tables; `"tfjs"` or `"safetensors"` for networks.
-#' @return The paths: the model first, then its card and, for models for tables, its curves.
+#' @param directory The output directory. Existing files are never overwritten.
+#' @param format `"onnx"`; `"xgboost"` for tree models; `"tfjs"` or `"safetensors"` for networks.
+#' @return The paths: the model first, then its card and, for tree models, its feature effect curves.
 #' @export
 althing_export <- function(node, job, directory, format = "onnx") {
   files <- node$model$export(job = job, format = format)$files

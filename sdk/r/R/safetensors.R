@@ -3,7 +3,7 @@
 
 # metadata: texts by name; arrays: by name, each with its shape, row-major as the file has it.
 read_safetensors <- function(bytes) {
-  failed <- function(error) stop("This is no safetensors file of a node (", conditionMessage(error), ").", call. = FALSE)
+  failed <- function(error) stop("This is not a safetensors file from an Althing node (", conditionMessage(error), ").", call. = FALSE)
   tryCatch({
     dataAt <- 8 + sum(as.integer(bytes[1:8]) * 256^(0:7))
     if (is.na(dataAt) || dataAt > length(bytes)) stop("it is cut off")

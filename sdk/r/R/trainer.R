@@ -1,5 +1,5 @@
-# The process that trains for an organization's node, as its documentation has it (docs/trainers.md): it attaches, answers
-# one question after another, and ends with the model.
+# The trainer process (docs/how-to/custom-trainers.md). It attaches to a node, answers one request at a time,
+# and ends with the trained model.
 
 PROTOCOL <- 1
 PROGRESS_SECONDS <- 10
@@ -50,7 +50,7 @@ serve <- function(name, trainer, attached = function() NULL, connect = function(
       }
     }, althing_error = function(error) {
       if (!error$code %in% INTERRUPTIONS) stop(error)
-      message("Attaching to the node again, as soon as it is there: ", conditionMessage(error))
+      message("Lost the node, and will reattach when it is back: ", conditionMessage(error))
       until_back(attach)
     })
   }
@@ -67,7 +67,7 @@ until_back <- function(attach) {
 # The trained model is here, whether the node hears of it or not.
 tell_last <- function(node, id) {
   tryCatch(say(node, paste0("answer/", id), pack(list(), list())), althing_error = function(error) {
-    message("The model is trained, and the node was not told: ", conditionMessage(error))
+    message("The model is trained, but the node could not be notified: ", conditionMessage(error))
   })
 }
 

@@ -4,11 +4,11 @@
 \name{althing-package}
 \alias{althing}
 \alias{althing-package}
-\title{An Althing node from R: its jobs, budgets, models and events}
+\title{R client for an Althing node}
 \description{
-\code{\link[=althing_connect]{althing_connect()}} calls a node, \code{\link[=althing_follow]{althing_follow()}} and \code{\link[=althing_events]{althing_events()}} tell what happens there,
+\code{\link[=althing_connect]{althing_connect()}} connects to a node, \code{\link[=althing_follow]{althing_follow()}} and \code{\link[=althing_events]{althing_events()}} report its activity, and
 \code{\link[=althing_weights]{althing_weights()}} reads models. \code{\link[=glm_model]{glm_model()}} and \code{\link[=althing_train]{althing_train()}} fit generalized linear models with other
-organizations, and \code{\link[=ds.mean]{ds.mean()}} and its like ask for aggregates, as in DataSHIELD.
+organizations, and \code{\link[=ds.mean]{ds.mean()}} and related functions run DataSHIELD-style aggregate queries.
 }
 \author{
 \strong{Maintainer}: The Althing authors \email{althing@example.org}

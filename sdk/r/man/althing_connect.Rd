@@ -14,24 +14,24 @@ althing_connect(
 \arguments{
 \item{directory}{The node's data directory.}
 
-\item{url}{\verb{https://HOST:PORT}, where the node's \code{rpc.http} is configured; \verb{http://} for loopback addresses alone.}
+\item{url}{\verb{https://HOST:PORT}, as configured in the node's \code{rpc.http}. Only loopback addresses may use \verb{http://}.}
 
-\item{token}{As \verb{althing token create} shows it; the data directory's own by default.}
+\item{token}{A token from \verb{althing token create}. Defaults to the token in the data directory.}
 
-\item{certificate_authority}{A PEM file, where an authority of your own signed the node's certificate.}
+\item{certificate_authority}{A PEM file, if a private CA signed the node's certificate.}
 }
 \value{
-The node. \code{node$job$submit(spec = ...)} calls the method \code{job.submit}, and so for all
+The node. \code{node$job$submit(spec = ...)} calls the method \code{job.submit}, and likewise for all
 \link[=althing_methods]{methods}; \code{node$call("job.submit", spec = ...)} also calls methods that are newer than this
 package.
 
-What a node refuses is an error of the class that the documentation of its methods names:
-\code{tryCatch(..., data.not_found = function(refused) refused$facts)}. All are of class \code{althing_error}, also
+If the node refuses a call, the error's class is its error code, as documented for each method:
+\code{tryCatch(..., data.not_found = function(refused) refused$facts)}. All errors also have the class \code{althing_error}, including
 \code{node.unreachable}, \code{node.no_token} and \code{node.bad_address}.
 }
 \description{
-Without arguments it finds what the command line finds: \code{ALTHING_URL} or \code{ALTHING_SOCKET}, \code{ALTHING_TOKEN_FILE},
-\code{ALTHING_DATA_DIR}, else \verb{~/.althing}.
+Without arguments, it uses the command line's defaults: \code{ALTHING_URL} or \code{ALTHING_SOCKET}, \code{ALTHING_TOKEN_FILE},
+and \code{ALTHING_DATA_DIR} or \verb{~/.althing}.
 }
 \examples{
 \dontrun{

@@ -2,7 +2,7 @@
 % Please edit documentation in R/events.R
 \name{althing_events}
 \alias{althing_events}
-\title{Events of a node, as they happen}
+\title{Stream a node's events}
 \usage{
 althing_events(node, on_event, job = NULL, after = NULL)
 }
@@ -21,5 +21,5 @@ new events.}
 The result that ended the stream.
 }
 \description{
-Resumes by itself after an interruption, from the last event on.
+Reconnects automatically after an interruption, and resumes after the last event.
 }

@@ -11,12 +11,12 @@ althing_export(node, job, directory, format = "onnx")
 
 \item{job}{A job's id.}
 
-\item{directory}{Where to write. No file there is replaced.}
+\item{directory}{The output directory. Existing files are never overwritten.}
 
-\item{format}{\code{"onnx"}; \code{"xgboost"} for models for tables; \code{"tfjs"} or \code{"safetensors"} for networks.}
+\item{format}{\code{"onnx"}; \code{"xgboost"} for tree models; \code{"tfjs"} or \code{"safetensors"} for networks.}
 }
 \value{
-The paths: the model first, then its card and, for models for tables, its curves.
+The paths: the model first, then its card and, for tree models, its feature effect curves.
 }
 \description{
 Write a trained model to files

@@ -14,7 +14,7 @@ althing_follow(node, job, plot = interactive())
 \item{plot}{Whether curves are drawn on the current graphics device after each round.}
 }
 \value{
-The job as it ended, invisibly: \code{as.data.frame} has a row for each round.
+The finished job, invisibly. \code{as.data.frame} converts it to one row per round.
 }
 \description{
 Prints each round as it is agreed, and plots the rounds in interactive sessions.

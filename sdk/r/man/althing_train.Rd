@@ -2,7 +2,7 @@
 % Please edit documentation in R/glm_fit.R
 \name{althing_train}
 \alias{althing_train}
-\title{Train a model in an organization's jobs}
+\title{Fit a generalized linear model with federated learning}
 \usage{
 althing_train(name, model, data, job = NULL, directory = NULL)
 }
@@ -14,7 +14,7 @@ althing_train(name, model, data, job = NULL, directory = NULL)
 \item{data}{A data frame with this organization's records, one per row. The node recognizes records by all
 columns in their order: keep both for all models of the same records, so that they share one privacy budget.}
 
-\item{job}{From \code{\link[=glm_job]{glm_job()}}: submitted as soon as the node knows this process. Only one organization passes it, once
+\item{job}{From \code{\link[=glm_job]{glm_job()}}: submitted as soon as this process has attached. Only one organization passes it, once
 the others are waiting.}
 
 \item{directory}{The node's data directory; \code{ALTHING_DATA_DIR} or \verb{~/.althing} by default.}
@@ -33,8 +33,8 @@ A private fit has no standard errors. Its \code{noise} estimates the standard de
 each coefficient; sampling error comes on top of it.
 }
 \description{
-Waits for a job that names this trainer, works on its rounds, and returns the fitted model. Each organization calls it
-beside its own node, on its own records, which stay there. Interrupt it to stop waiting.
+Waits for a job that names this trainer, trains its rounds, and returns the fitted model. Each organization calls it
+on its node's machine, and its records never leave it. Interrupt it to stop waiting.
 }
 \details{
 The organization must have approved the code: \code{node$trainer$add(name = "icu", folder = "/srv/icu")}.

@@ -11,7 +11,7 @@ althing_weights(node, job, personal = FALSE)
 
 \item{job}{A job's id.}
 
-\item{personal}{Whether to read this organization's own model, if the job trains one.}
+\item{personal}{Whether to read this organization's personalized model, if the job trains one.}
 }
 \value{
 A list: \code{network}, layer by layer, and \code{weights}, arrays by name, in the network's own shapes: a dense

@@ -3,23 +3,23 @@
 \name{as.data.frame.althing_answer}
 \alias{as.data.frame.althing_answer}
 \alias{as.data.frame.althing_rows}
-\title{Answers of a node as data frames}
+\title{Convert a node's results to data frames}
 \usage{
 \method{as.data.frame}{althing_answer}(x, ...)
 
 \method{as.data.frame}{althing_rows}(x, ...)
 }
 \arguments{
-\item{x}{An answer, or a list of rows within one.}
+\item{x}{A result, or a list of rows within one.}
 
 \item{...}{Not used.}
 }
 \value{
-A data frame with a row for each of them; an error where an answer has several lists of rows, or none.
+A data frame. It is an error if the result has several lists of rows, or none.
 }
 \description{
-The rows of an answer: its only list of rows, \code{history} of a job, or \code{rows} of a report. Any list of rows within an
-answer can be taken by itself. Times become \code{POSIXct}. A metric's interval, such as \code{accuracyInterval}, becomes
+Returns a result's rows: its only list of rows, a job's \code{history}, or a report's \code{rows}. A nested list of rows
+can also be converted directly. Times become \code{POSIXct}. A metric's interval, such as \code{accuracyInterval}, becomes
 the two columns \code{accuracyLow} and \code{accuracyHigh}.
 }
 \examples{

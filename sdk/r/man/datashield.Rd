@@ -10,7 +10,7 @@
 \alias{ds.histogram}
 \alias{ds.cor}
 \alias{ds.glm}
-\title{Aggregates, as in DataSHIELD}
+\title{DataSHIELD-style aggregate queries}
 \usage{
 ds.length(
   x,
@@ -68,17 +68,17 @@ ds.glm(
 )
 }
 \arguments{
-\item{x, rvar, cvar, stvar, y}{A column: \code{"icu$age"}, of the data set \code{icu}. \code{ds.length} takes a data set alone as well.}
+\item{x, rvar, cvar, stvar, y}{A dataset and column, such as \code{"icu$age"}. \code{ds.length} also accepts a dataset name.}
 
-\item{type}{\code{"combine"} asks all organizations of the federation together, \code{"own"} this organization's own records.
-There is no \code{"split"}: nobody sees the figures of another organization.}
+\item{type}{\code{"combine"} queries the whole federation, and \code{"own"} only this organization's records.
+There is no \code{"split"}, because another organization's statistics are never revealed.}
 
-\item{epsilon}{Privacy loss of an answer for each record. \code{options(althing.epsilon = 0.5)} sets it for a session.
-\code{Inf} asks \code{ds.cor} and \code{ds.glm} for exact results, which charter and policies have to allow.}
+\item{epsilon}{The privacy loss per record. \code{options(althing.epsilon = 0.5)} sets it for a session.
+\code{Inf} asks \code{ds.cor} and \code{ds.glm} for exact results, which the charter and policies must allow.}
 
-\item{datasources}{A node, from \code{\link[=althing_connect]{althing_connect()}}; the one of this machine by default.}
+\item{datasources}{A node, from \code{\link[=althing_connect]{althing_connect()}}. Defaults to the local node.}
 
-\item{probs}{Fractions of the records.}
+\item{probs}{The quantiles to compute, as probabilities.}
 
 \item{breaks}{Edges of the bins, from public knowledge; by default ten bins between the column's bounds. A bin includes
 its lower edge, as with \code{hist(right = FALSE)}. Values outside the edges are not counted.}
@@ -86,24 +86,24 @@ its lower edge, as with \code{hist(right = FALSE)}. Values outside the edges are
 \item{formula}{\code{y ~ a + b}, of numeric columns. For categories, interactions and other families train a
 \code{\link[=glm_model]{glm_model()}}.}
 
-\item{data}{Name of the data set.}
+\item{data}{The name of the dataset.}
 }
 \value{
-Data frames with a 95 \% interval \code{low}, \code{high} of the noise alone; \code{ds.table} a table with the standard error
+Data frames with a 95 \% interval \code{low}, \code{high} that covers only the noise. \code{ds.table} returns a table with the standard error
 of its counts as an attribute. Counts may be negative or fractional: if they were rounded or truncated, their
 sums would be wrong.
 
 \code{ds.glm} is a list with the matrix \code{coefficients}. With a finite \code{epsilon} its standard errors cover the noise
-only, not the sampling of records. What is undefined, such as the slope of a constant column, is \code{NA}.
+only, not the sampling of records. An undefined value, such as the slope of a constant column, is \code{NA}.
 }
 \description{
-Functions that users of DataSHIELD know. They return figures about all records together, never a single record.
-Instead of thresholds for small counts, answers have noise, and each answer is charged to the data set's privacy
-budget. Each organization's policy decides which questions are answered automatically, and which need a person's
+These functions follow DataSHIELD's interface. They return aggregate statistics, never individual records.
+Instead of thresholds for small counts, answers have noise, and each answer is charged to the dataset's privacy
+budget. Each organization's policy decides which queries are answered automatically, and which need a person's
 approval.
 }
 \details{
-Bounds, categories and classes are those of the data description, which is public.
+Bounds, categories and classes come from the dataset's schema, which is public.
 }
 \examples{
 \dontrun{

@@ -2,12 +2,12 @@
 % Please edit documentation in R/glm_model.R
 \name{glm_description}
 \alias{glm_description}
-\title{The data description of a model's records}
+\title{The schema of a model's records}
 \usage{
 glm_description(name, model)
 }
 \arguments{
-\item{name}{Names the description: lower-case letters, digits and hyphens.}
+\item{name}{The schema's name, in lowercase letters, digits and hyphens.}
 
 \item{model}{From \code{\link[=glm_model]{glm_model()}}.}
 }
@@ -15,6 +15,6 @@ glm_description(name, model)
 A list.
 }
 \description{
-What \code{node$data$add(name = "icu", path = "trainer://icu", description = glm_description("icu", model))} takes;
-\code{\link[=althing_train]{althing_train()}} does it by itself.
+Use it as in \code{node$data$add(name = "icu", path = "trainer://icu", description = glm_description("icu", model))}.
+\code{\link[=althing_train]{althing_train()}} does this automatically.
 }

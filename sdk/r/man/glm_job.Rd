@@ -14,18 +14,18 @@ glm_job(name, model, epsilon = NULL, records = NULL, delta = 1e-06)
 \item{epsilon, delta}{The job's privacy loss for each record.}
 
 \item{records}{With \code{epsilon}: about how many records all organizations have together, from public knowledge. An
-organization that alone has more refuses the job. A number that is much too large adds noise.}
+organization with more records than this refuses the job. A number that is much too large adds noise.}
 }
 \value{
 A job for \code{\link[=althing_train]{althing_train()}} or \code{node$job$submit(spec = ...)}. It has 25 rounds, or 40 with \code{epsilon}. A private
 fit needs all 40, and gains little from more.
 }
 \description{
-A list like a job file (\code{docs/jobs.md}). The job uses all complete records, including those that other jobs hold out, so
-it reports no held-out metrics, and with \code{epsilon} it is charged to both parts of the dataset's budget.
+Builds a job specification as a list. The job uses all complete records, including those that other jobs hold out, so
+it reports no test metrics, and with \code{epsilon} it is charged to both parts of the dataset's budget.
 }
 \details{
-Without \code{epsilon} the sums are exact, which organizations have to allow. Coefficients, standard errors, deviance and
+Without \code{epsilon} the sums are exact, which the organizations must allow. Coefficients, standard errors, deviance and
 degrees of freedom equal those of \code{glm} on the pooled records.
 
 With \code{epsilon} the fit is differentially private, and has no standard errors. With six coefficients it typically differs

@@ -19,15 +19,15 @@ glm_model(
 \item{family}{\code{gaussian()}, \code{binomial()} with link logit, probit, cloglog or cauchit, \code{poisson()}, or
 \code{Gamma(link = "log")}.}
 
-\item{bounds}{The least and the largest value of each numeric variable, by name: from public knowledge, since the
-largest value in a data set belongs to a person.}
+\item{bounds}{The minimum and maximum of each numeric variable, by name. Use public knowledge, because the
+largest value in a dataset belongs to a person.}
 
 \item{levels}{The levels of each categorical variable, by name; the first one is the reference. The response of a
 binomial model has two, and is 1 for the second; without levels it has to be 0 or 1, or logical.}
 
 \item{weights}{Prior weights, as a one-sided formula: \code{~ hours}.}
 
-\item{contrasts}{As for \code{glm}; \code{contr.treatment}, and \code{contr.poly} for no variable, whatever \code{options()} say.}
+\item{contrasts}{As for \code{glm}. The default is \code{contr.treatment} for every variable, regardless of \code{options()}.}
 }
 \value{
 A model for \code{\link[=althing_train]{althing_train()}}.
@@ -38,7 +38,7 @@ All organizations must write it identically, as part of the code that each of th
 }
 \details{
 Columns of the design are scaled by bounds and levels only, never by records, and so are bases such as
-\code{\link[stats:poly]{stats::poly()}} and \code{splines::ns()}: they are the same at every organization. Values beyond the bounds count as the
+\code{\link[stats:poly]{stats::poly()}} and \code{splines::ns()}: they are the same at every organization. Values beyond the bounds are clamped to the
 bound, with a message that says how many there are. Coefficients are in the variables' own units.
 }
 \examples{

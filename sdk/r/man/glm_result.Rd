@@ -17,5 +17,5 @@ glm_result(node, job, model)
 An object of class \code{althing_glm}.
 }
 \description{
-Returns what \code{\link[=althing_train]{althing_train()}} returned, from the model that the node has stored.
+Rebuilds the result of \code{\link[=althing_train]{althing_train()}} from the model stored on the node.
 }

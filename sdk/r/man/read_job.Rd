@@ -7,10 +7,10 @@
 read_job(path)
 }
 \arguments{
-\item{path}{A YAML file, as \verb{althing job submit} takes it.}
+\item{path}{A YAML job file, as for \verb{althing job submit}.}
 }
 \value{
-A list for \code{node$job$submit(spec = ...)}, to be changed first or submitted as it is.
+A list that you can edit and pass to \code{node$job$submit(spec = ...)}.
 }
 \description{
 Read a job file

@@ -1,4 +1,4 @@
-"""An Althing node from Python: its jobs, budgets, models and events."""
+"""Python client for an Althing node: jobs, privacy budgets, models and events."""
 
 from .connection import AlthingError, AnswerWarning, Node, connect
 from .follow import follow

@@ -1,4 +1,4 @@
-"""A model's answers to the node's requests, with failing records isolated."""
+"""Answers the node's training requests with a model, and isolates records that fail."""
 
 from __future__ import annotations
 
@@ -34,10 +34,10 @@ class Answers:
         self._working: set[str] = set()
 
     def try_out(self, records: int) -> str | None:
-        """Tries the model before it attaches. Returns why it is unfit for record-level privacy, if it is.
+        """Tests the model before attaching. Returns the reason, if any, why it is unfit for record-level privacy.
 
         Raises:
-            Exception: what `evaluate` raises, if it does so for every tried record.
+            Exception: the error from `evaluate`, if it fails for every tested record.
         """
         model = self._model
         unclipped: str | None = getattr(model, "unclipped", None)

@@ -1,9 +1,10 @@
-"""Verifies an exported audit log, or the proof of one entry, with no node and no network.
+"""Verifies an exported audit log, or one entry's inclusion proof, offline.
 
     python3 audit.py BUNDLE --policy POLICY [--known CHECKPOINT ...] [--cosigned-since TIME] [--partial]
 
-This one file needs nothing but Python 3.10, so that an auditor can read all of it and carry it anywhere. It shares no
-code with `althing audit verify`, and names the same flaw for every file. docs/audit-proofs.md has the formats.
+This file depends only on Python 3.10, so an auditor can review it in full and run it anywhere. It shares no code
+with `althing audit verify`, and reports the same error code for every file. See
+docs/how-to/verify-the-audit-log.md.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ _KEY_NAME = re.compile(r"[^\s+]+")
 
 
 class Flaw(Exception):
-    """Why a file proves nothing. `code` is stable, such as `audit.altered`."""
+    """The reason why verification failed. `code` is stable, for example `audit.altered`."""
 
     def __init__(self, reason: str, message: str) -> None:
         super().__init__(message)
@@ -71,7 +72,7 @@ def _decimal(text: str) -> int:
 
 def _items(keyword: str, line: str) -> list[str]:
     first, *items = line.split(" ")
-    _require(first == keyword, f'There is another line where "{keyword}" belongs.')
+    _require(first == keyword, f'Expected a "{keyword}" line.')
     return items
 
 
@@ -187,7 +188,7 @@ class _Key:
         self.id, self.public = sha256(f"{self.name}\n".encode() + typed).digest()[:4], typed[1:]
         is_key = typed[:1] == _SIGNATURE_TYPES[role] and len(self.public) == 32 and stated_id == self.id.hex()
         _require(is_key and _KEY_NAME.fullmatch(self.name), f"This is not the Ed25519 key of a {role}.")
-        _require(not _is_small_order(self.public), "Anybody can sign with a key of small order.")
+        _require(not _is_small_order(self.public), "The key has small order, so anyone could sign with it.")
 
     def has_signed(self, text: str, signature: bytes) -> bool:
         if self.role == "log":
@@ -198,7 +199,7 @@ class _Key:
 
 
 class Policy:
-    """Which logs an auditor trusts, and which witnesses must cosign. Raises `Flaw` with `audit.bad_policy`."""
+    """The logs that an auditor trusts and the witnesses that must cosign. Raises `Flaw` with `audit.bad_policy`."""
 
     def __init__(self, file: bytes) -> None:
         self.logs: list[_Key] = []
@@ -233,14 +234,14 @@ class Policy:
                 threshold = {b"any": 1, b"all": len(members)}.get(count, stated)
                 _require(1 <= threshold <= len(members), "The threshold is not between 1 and the number of members.")
                 for member in members:
-                    _require(self._may_join_group.get(member), "A member is not defined above, or is in a group already.")
+                    _require(self._may_join_group.get(member), "A member is not defined above, or already belongs to a group.")
                     self._may_join_group[member] = False
                 self._groups[self._name(name)] = threshold, members
             case [b"quorum", name]:
-                _require(self._quorum is None and name in self._may_join_group, "There is one quorum, defined above it.")
+                _require(self._quorum is None and name in self._may_join_group, "A policy must have exactly one quorum line, naming a witness or group defined above it.")
                 self._quorum = name
             case [first, *_]:
-                _require(first.startswith(b"#"), "It defines no log, witness, group or quorum.")
+                _require(first.startswith(b"#"), "The line does not define a log, witness, group or quorum.")
 
     def _key(self, role: str, vkey: bytes) -> _Key:
         key = _Key(role, _text(vkey))
@@ -262,14 +263,14 @@ class _Checkpoint:
         body, _, signatures = note.rpartition("\n\n")
         lines = body.split("\n")
         is_text = note.endswith("\n") and not re.search(r"[\x00-\x09\x0b-\x1f]", note)
-        _require(is_text and len(lines) >= 3 and all(lines), "This is no signed checkpoint.")
+        _require(is_text and len(lines) >= 3 and all(lines), "This is not a signed checkpoint.")
         _require(signatures.count("\n") <= _MAX_SIGNATURES, "The checkpoint has too many signatures.")
         self.origin, self.size, self.root = lines[0], _decimal(lines[1]), _hashes(lines[2:3])[0]
         by_key: dict[tuple[str, bytes], list[bytes]] = {}
         for line in signatures[:-1].split("\n"):
             items = _items("\u2014", line)
             octets = _base64(items[1]) if len(items) == 2 else b""
-            _require(len(octets) > 4 and _KEY_NAME.fullmatch(items[0]), "A line is no signature.")
+            _require(len(octets) > 4 and _KEY_NAME.fullmatch(items[0]), "A signature line is malformed.")
             by_key.setdefault((items[0], octets[:4]), []).append(octets[4:])
 
         def signatures_by(key: _Key) -> list[bytes]:
@@ -289,7 +290,7 @@ class _Checkpoint:
 
 @dataclass(frozen=True)
 class Verified:
-    """The entries with these indices are in the log `origin`, which had `size` of them at `checkpoint`."""
+    """The verified entries of the log `origin`, which had `size` entries at `checkpoint`."""
 
     origin: str
     entries: range
@@ -316,10 +317,10 @@ def verify(
         (checkpoint, entries), leaf = _verify_bundle(start, file, policy, known, partial), None
     cosigned = checkpoint.cosigned_seconds
     counted = f"{len(cosigned)} of the policy's {len(policy.witnesses)} witnesses cosigned"
-    _require(policy.is_quorum(cosigned), f"{counted}, which is no quorum.", "not_witnessed")
+    _require(policy.is_quorum(cosigned), f"{counted}, which is not a quorum.", "not_witnessed")
     if cosigned_since is not None:
         recent = [name for name, seconds in cosigned.items() if seconds >= cosigned_since]
-        _require(recent and policy.is_quorum(recent), "No quorum cosigned since the time asked for.", "stale")
+        _require(recent and policy.is_quorum(recent), "No quorum has cosigned since the requested time.", "stale")
     entry = None if leaf is None else _text(leaf)
     return Verified(checkpoint.origin, entries, checkpoint.size, checkpoint.root, len(cosigned), checkpoint.note, entry)
 
@@ -344,14 +345,14 @@ def _verify_bundle(
 ) -> tuple[_Checkpoint, range]:
     _require(start.startswith(b"althing-audit-bundle/v1\n"), "This is neither a bundle nor the proof of an entry.")
     parts = start.split(b"\n\n", 3)
-    _require(len(parts) == 4, "The bundle has no whole checkpoint.")
+    _require(len(parts) == 4, "The bundle has no complete checkpoint.")
     entries, frontier, proofs = _header(_text(parts[0]).split("\n"))
     checkpoint = _Checkpoint(_text(parts[1] + b"\n\n" + parts[2] + b"\n"), policy)
     earlier = [_known(one, checkpoint, policy) for one in known]
     roots = _roots(_lines(parts[3], file), entries, frontier, {entries.stop, *(one.size for one in earlier)})
     if not partial and (entries.start > 0 or entries.stop < checkpoint.size):
         held = f"The bundle holds only entries {entries[0]} to {entries[-1]} of {checkpoint.size}."
-        raise Flaw("incomplete", f"{held} If that is what was asked for, verify with --partial.")
+        raise Flaw("incomplete", f"{held} If you requested this range, verify with --partial.")
     end = entries.stop
     is_signed = _is_consistent(end, roots[end], checkpoint.size, checkpoint.root, proofs.get(end, []))
     _require(is_signed, "The entries do not hash to the signed root.", "altered")
@@ -392,18 +393,18 @@ def _roots(lines: Iterator[bytes], entries: range, frontier: list[bytes], sizes:
         frontier.append(subtree)
         if index + 1 in sizes:
             roots[index + 1] = _root(frontier)
-    _require(next(lines, None) is None, "The bundle goes on after its last entry.")
+    _require(next(lines, None) is None, "The bundle has extra data after its last entry.")
     return roots
 
 
 def _require_index(leaf: bytes, index: int) -> None:
     if not leaf.startswith(b'{"index":%d,' % index):
-        raise Flaw("out_of_order", f"Entry {index} is not in its place.")
+        raise Flaw("out_of_order", f"Entry {index} is out of order.")
 
 
 def _known(note: str, checkpoint: _Checkpoint, policy: Policy) -> _Checkpoint:
     known = _Checkpoint(note, policy)
-    _require(known.origin == checkpoint.origin, "A known checkpoint is of another log.", "unknown_log")
+    _require(known.origin == checkpoint.origin, "A known checkpoint belongs to another log.", "unknown_log")
     sizes = f"The log has {checkpoint.size} entries here, but is known to have had {known.size}."
     _require(known.size <= checkpoint.size, sizes, "rolled_back")
     return known
@@ -416,8 +417,8 @@ def _require_prefix(known: _Checkpoint, checkpoint: _Checkpoint, root: bytes | N
     elif proof is not None or known.size == checkpoint.size:
         is_prefix = _is_consistent(known.size, known.root, checkpoint.size, checkpoint.root, proof or [])
     else:
-        raise Flaw("unlinked", "Nothing leads here from a known checkpoint. Ask for a bundle exported with --known.")
-    _require(is_prefix, f"The first {known.size} entries are not those of the known checkpoint.", "forked")
+        raise Flaw("unlinked", "The bundle has no consistency proof for a known checkpoint. Ask for one exported with --known.")
+    _require(is_prefix, f"The first {known.size} entries do not match the known checkpoint.", "forked")
 
 
 def _seconds(text: str) -> float:
@@ -429,13 +430,13 @@ def _seconds(text: str) -> float:
 
 
 def main() -> int:
-    """Exit code 0 if the file holds, 1 if it does not, 2 for wrong usage."""
+    """Returns exit code 0 if the file verifies, 1 if it does not, and 2 for a usage error."""
     parser = argparse.ArgumentParser(description="Verify an exported audit log, or the proof of one entry.")
     parser.add_argument("file", type=Path)
-    parser.add_argument("--policy", type=Path, required=True, help="the keys that you trust")
+    parser.add_argument("--policy", type=Path, required=True, help="policy file with the keys that you trust")
     parser.add_argument("--known", type=Path, nargs="+", action="extend", default=[], help="earlier checkpoints")
-    parser.add_argument("--cosigned-since", type=_seconds, metavar="TIME", help="older cosignatures do not count")
-    parser.add_argument("--partial", action="store_true", help="accept a range of the log")
+    parser.add_argument("--cosigned-since", type=_seconds, metavar="TIME", help="ignore cosignatures older than this time")
+    parser.add_argument("--partial", action="store_true", help="accept a bundle that covers only part of the log")
     options = parser.parse_args()
     try:
         policy = Policy(options.policy.read_bytes())
@@ -452,7 +453,7 @@ def main() -> int:
     if found.entry is not None:
         print("".join(character if character.isprintable() else "?" for character in found.entry))
     elif not known and options.cosigned_since is None:
-        print("An old copy of the log would pass too: --known or --cosigned-since rules that out.")
+        print("An old copy of the log would also pass. Use --known or --cosigned-since to rule that out.")
     return 0
 
 

@@ -1,6 +1,6 @@
-"""The node's rules for the text of a cell (docs/data.md, "How cells are read"), as far as they hold for every file.
+"""Parses cells by those of the node's rules that apply to every file (docs/reference/data-formats.md).
 
-Decimal commas and the order of day and month depend on the file. Such cells are refused here, never guessed.
+Decimal commas and the order of day and month depend on the file, so such cells are rejected rather than guessed.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ def cell_reader(column: dict[str, Any]) -> Reader:
 
 
 def words_of(column: dict[str, Any]) -> dict[str, list[str]]:
-    """The words of a yes-no column, under `no` and `yes`."""
+    """Returns the accepted words of a yes-no column, keyed by `no` and `yes`."""
     return {key: column.get(key, usual) for key, usual in USUAL_WORDS.items()}
 
 

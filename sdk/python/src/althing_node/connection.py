@@ -1,4 +1,4 @@
-"""Calls to a node: over the socket in its data directory, or over HTTPS with a token."""
+"""The connection to a node's admin RPC, over its Unix socket or over HTTPS with a token."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ SILENCE_SECONDS = 60
 
 
 class AlthingError(Exception):
-    """A call that the node refused, or that did not reach it.
+    """The node refused a call or could not be reached.
 
-    `code` is for programs and stays the same between versions; the text says what was wrong and what to do.
+    `code` is stable across versions. The message says what went wrong and what to do.
     """
 
     def __init__(self, message: str, *, code: str, facts: dict[str, Any] | None = None, status: int | None = None):
@@ -36,7 +36,7 @@ class AlthingError(Exception):
 
 
 class AnswerWarning(UserWarning):
-    """A reason why the numbers of an answer may be wrong. `code` stays the same between versions."""
+    """A reason why a result may be inaccurate. `code` is stable across versions."""
 
     def __init__(self, message: str, code: str = ""):
         super().__init__(message)
@@ -62,7 +62,7 @@ def _caller_level() -> int:
 
 
 class SocketConnection(http.client.HTTPConnection):
-    """HTTP over a unix socket."""
+    """An HTTP connection over a Unix socket."""
 
     def __init__(self, path: str, timeout: float):
         super().__init__("localhost", timeout=timeout)
@@ -75,7 +75,7 @@ class SocketConnection(http.client.HTTPConnection):
 
 
 class Node(Methods):
-    """A connection to one node; `node.job.submit(spec=...)` calls the method `job.submit`, and so for all of them."""
+    """A connection to one node. Every RPC method is an attribute: `node.job.submit(spec=...)` calls `job.submit`."""
 
     def __init__(self, where: str, token: str, certificate_authority: str | None = None):
         super().__init__(self.call)
@@ -87,28 +87,28 @@ class Node(Methods):
         return f"Node({self._where!r})"
 
     def call(self, method: str, /, **parameters: Any) -> Any:
-        """Calls a method by its name, also one that is newer than this package.
+        """Calls an RPC method by name, including methods that are newer than this package.
 
-        Each warning in the answer of a job or query is issued as an `AnswerWarning`.
+        Each warning in the result of a job or query is issued as an `AnswerWarning`.
 
         Raises:
-            AlthingError: the node refused, with its `code`; `node.unreachable` when nobody answers.
+            AlthingError: the node refused the call, or did not respond (`node.unreachable`).
         """
         result = json.loads(self._fetch("POST", f"/rpc/v1/{method}", json.dumps(parameters).encode()))
         warn_about(result)
         return result
 
     def events(self, job: str | None = None, after: int | None = None) -> Iterator[Event]:
-        """What happens at the node, from now on or from the event `after`; goes on by itself after an interruption.
+        """Yields the node's events, starting now or after the event `after`. Reconnects automatically.
 
         Raises:
-            AlthingError: when the node refuses, or does not come back within a minute.
+            AlthingError: the node refused the call, or stayed unreachable for a minute.
         """
         path = "/events" if job is None else f"/events?job={quote(job, safe='')}"
         return read_events(lambda last: self._open("GET", path, after=last, timeout=SILENCE_SECONDS), after)
 
     def fetch(self, path: str) -> bytes:
-        """A file that `model.export` names by its `path`."""
+        """Downloads a file by the `path` that `model.export` returns."""
         return self._fetch("GET", path)
 
     def _fetch(self, method: str, path: str, body: bytes | None = None) -> bytes:
@@ -129,7 +129,7 @@ class Node(Methods):
             response = connection.getresponse()
         except OSError as error:
             connection.close()
-            message = f"No node answers at {self._where} ({error}). Is it running? `althing start` starts it."
+            message = f"Cannot reach a node at {self._where} ({error}). If it is not running, start it with `althing start`."
             raise AlthingError(message, code="node.unreachable") from error
         if response.status >= 400:
             with response:
@@ -148,12 +148,12 @@ class Node(Methods):
 
 
 def refusal(status: int, body: bytes) -> AlthingError:
-    """The error of a problem document (RFC 9457)."""
+    """Converts a problem document (RFC 9457) to an error."""
     try:
         problem = json.loads(body)
         return AlthingError(problem["detail"], code=problem["code"], facts=problem.get("facts"), status=status)
     except (ValueError, KeyError, TypeError):
-        message = f"The answer has status {status} and is none of a node."
+        message = f"The response has status {status} and did not come from an Althing node."
         return AlthingError(message, code="node.other_server", status=status)
 
 
@@ -164,19 +164,19 @@ def connect(
     token: str | None = None,
     certificate_authority: str | None = None,
 ) -> Node:
-    """A node on this machine, by its data directory, or another one by `url` and `token`.
+    """Connects to a local node by its data directory, or to a remote node by `url` and `token`.
 
-    Without arguments it finds what the command line finds: `ALTHING_URL` or `ALTHING_SOCKET`, `ALTHING_TOKEN_FILE`,
-    `ALTHING_DATA_DIR`, else `~/.althing`.
+    Without arguments, it uses the same defaults as the command line: `ALTHING_URL` or `ALTHING_SOCKET`,
+    `ALTHING_TOKEN_FILE`, and `ALTHING_DATA_DIR` or `~/.althing`.
 
     Args:
         directory: the node's data directory.
-        url: `https://HOST:PORT`, where the node's `rpc.http` is configured; `http://` for loopback addresses alone.
-        token: as `althing token create` shows it; the data directory's own by default.
-        certificate_authority: a PEM file, where an authority of your own signed the node's certificate.
+        url: `https://HOST:PORT`, as configured in the node's `rpc.http`. Only loopback addresses may use `http://`.
+        token: a token from `althing token create`. Defaults to the token in the data directory.
+        certificate_authority: a PEM file, if a private CA signed the node's certificate.
 
     Raises:
-        AlthingError: `node.no_token` when there is no token to be read, `node.bad_address`.
+        AlthingError: `node.no_token` if no token can be read, or `node.bad_address`.
     """
     given = os.environ if directory is None else {}
     folder = Path(directory or given.get("ALTHING_DATA_DIR") or "~/.althing").expanduser()
@@ -192,8 +192,8 @@ def _read_token(path: Path) -> str:
         return path.read_text().strip()
     except OSError as error:
         message = (
-            f"There is no token to be read at {path}. Name the node's data directory, which you must own, "
-            "or give the `token` that `althing token create NAME --role ROLE` shows."
+            f"Cannot read a token at {path}. Pass the node's data directory, which you must own, "
+            "or a `token` from `althing token create NAME --role ROLE`."
         )
         raise AlthingError(message, code="node.no_token") from error
 
@@ -204,5 +204,5 @@ def _checked(url: str) -> str:
     is_loopback = address.hostname in ("127.0.0.1", "::1", "localhost")
     if address.hostname and (address.scheme == "https" or (address.scheme == "http" and is_loopback)):
         return url
-    message = f"{url} is no address of a node: https://HOST:PORT, or http:// with a loopback address."
+    message = f"{url} is not a valid node address. Use https://HOST:PORT, or http:// with a loopback address."
     raise AlthingError(message, code="node.bad_address")

@@ -1,6 +1,7 @@
-"""Linear models and dense networks in numpy, with every privacy mode.
+"""Linear models and dense networks in NumPy, with support for every privacy mode.
 
-A dense layer's gradient for one row is the outer product of what went in and what came back, so that its norm costs nothing.
+A dense layer's per-row gradient is the outer product of its input and its output gradient, so its norm is cheap to
+compute.
 """
 
 from __future__ import annotations
@@ -35,12 +36,12 @@ class DenseModel:
     """A `Model` for `althing_node.trainer.serve`.
 
     Args:
-        inputs: [rows, features], an array or a sparse matrix of scipy with rows (CSR).
-        targets: [rows, outputs]: ones and zeros for classes, of which two may take one column, or values from -1 to 1.
-        loss: over all classes together, for each output by itself, or of values.
-        hidden: widths of the layers between.
-        owners: the record that each row belongs to, from 0, where a record has several; its loss is the sum over them.
-        seed: of the first weights of a network with hidden layers.
+        inputs: [rows, features], an array or a SciPy CSR matrix.
+        targets: [rows, outputs]: one-hot classes (one column is enough for two), or values from -1 to 1.
+        loss: a joint loss over all classes, an independent loss per output, or a regression loss.
+        hidden: widths of the hidden layers.
+        owners: each row's zero-based record index, if records have several rows. A record's loss is their sum.
+        seed: seeds the initial weights of a network with hidden layers.
     """
 
     base = "00" * 32
@@ -101,7 +102,7 @@ class DenseModel:
         return _summed(given, [one * factors[:, None] for one in returned]), int((norms <= norm).sum())
 
     def clipped_sum_by_layer(self, records: numpy.ndarray, norms: dict[str, float]) -> numpy.ndarray:
-        """The same, with the part of each layer clipped to a norm of its own."""
+        """Like `clipped_sum`, but clips each layer to its own norm."""
         rows, lengths = self._rows(records)
         given, returned = self._pass(rows)
         squares = list(self._squared_norms(rows, lengths, given, returned))

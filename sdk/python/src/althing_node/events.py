@@ -1,4 +1,4 @@
-"""A node's event stream (Server-Sent Events, WHATWG HTML section 9.2), resumed by its ids."""
+"""A node's event stream (Server-Sent Events, WHATWG HTML section 9.2), resumed by event ID."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ PAUSE_SECONDS = 1
 
 @dataclass(frozen=True)
 class Event:
-    """Something that happened at the node. `stream.gap` says that events are gone which nobody fetched in time."""
+    """An event from the node. The type `stream.gap` means that events expired before they were fetched."""
 
     id: int
     type: str
@@ -27,10 +27,10 @@ class Event:
 def read_events(
     open_stream: Callable[[int | None], http.client.HTTPResponse], after: int | None
 ) -> Iterator[Event]:
-    """Events from a stream that is opened again, from the last one on, when it breaks off.
+    """Yields events, and reopens the stream after the last one whenever it is interrupted.
 
     Args:
-        open_stream: takes the id of the last event that was read.
+        open_stream: receives the ID of the last event that was read.
     """
     last, broken_since = after, None
     while True:

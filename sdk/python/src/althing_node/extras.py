@@ -1,4 +1,4 @@
-"""Packages that only some of this one's users need."""
+"""Checks for optional dependencies."""
 
 from importlib.util import find_spec
 
@@ -7,7 +7,7 @@ PACKAGES = {"yaml": "pyyaml"}
 
 
 def require(extra: str, *names: str) -> None:
-    """Says what to install, before an import fails in the middle of something.
+    """Fails early, with installation instructions, if an optional dependency is missing.
 
     Raises:
         ModuleNotFoundError: one of the packages is not installed.

@@ -1,4 +1,4 @@
-"""A job as it runs: a plot that redraws in a notebook, lines anywhere else."""
+"""Live progress of a job: an updating plot in a notebook, and lines of text elsewhere."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ EXACT = "exact, no differential privacy"
 
 
 def follow(node: Node, job: str) -> JobDetail:
-    """Shows rounds as they are agreed, until the job has ended, and returns it.
+    """Shows each round as it is agreed, and returns the job when it ends.
 
     Raises:
-        AlthingError: `job.not_found`, and as `Node.events`.
+        AlthingError: `job.not_found`, or any error of `Node.events`.
     """
     show = _plot() if _is_notebook() else _line()
     detail = node.job.show(job=job)

@@ -1,4 +1,4 @@
-"""Answers as pandas data frames."""
+"""Converts RPC results to pandas data frames."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ INTERVALS = ("accuracyInterval", "evaluationLossInterval", "meanErrorInterval")
 
 
 def frame(answer: Mapping[str, Any]) -> pandas.DataFrame:
-    """The rows of an answer: its only list, `history` of a job, or `rows` of a report. Times become timestamps.
+    """Returns a result's rows as a data frame: its only list, a job's `history`, or a report's `rows`.
 
-    A metric's interval, such as `accuracyInterval`, is also split into `accuracyLow` and `accuracyHigh`. Metrics
-    that are mostly noise are marked in the columns `tooNoisy` and `lossTooNoisy`.
+    Times become timestamps. A metric's interval, such as `accuracyInterval`, is also split into `accuracyLow` and
+    `accuracyHigh`. The columns `tooNoisy` and `lossTooNoisy` mark metrics that are mostly noise.
 
-    >>> frame(node.job.list())                  # a row for each job
-    >>> frame(node.job.show(job="3f2a"))        # a row for each round
+    >>> frame(node.job.list())                  # one row per job
+    >>> frame(node.job.show(job="3f2a"))        # one row per round
 
     Raises:
         ModuleNotFoundError: pandas is not installed.
-        ValueError: the answer has no list, or several; take one of them: `pandas.DataFrame(answer["..."])`.
+        ValueError: the result has no list, or several. Choose one with `pandas.DataFrame(answer["..."])`.
     """
     require("notebook", "pandas")
     import pandas
@@ -34,7 +34,7 @@ def frame(answer: Mapping[str, Any]) -> pandas.DataFrame:
             lists = {name: lists[name]}
     if len(lists) != 1:
         names = ", ".join(lists) or "none"
-        raise ValueError(f"The answer has no single list of rows, but {names}: pandas.DataFrame(answer[...]) takes one.")
+        raise ValueError(f"Expected exactly one list of rows, but found {names}. Choose one with pandas.DataFrame(answer[...]).")
     rows = pandas.json_normalize(next(iter(lists.values())))
     for name in list(rows.columns):
         if name in INTERVALS:

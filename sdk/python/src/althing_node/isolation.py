@@ -22,7 +22,7 @@ _log = logging.getLogger("althing_node")
 
 
 class NotFinite(ArithmeticError):
-    """A record's result is infinite or not a number."""
+    """A record's result is infinite or NaN."""
 
 
 class FailedRecords:
@@ -112,7 +112,7 @@ def computable(count: int, wanted: int, compute: Callable[[numpy.ndarray], objec
 
 
 def describe(error: BaseException) -> str:
-    """An error's type and place. Its message is left out, because it may quote a record."""
+    """Returns an error's type and location. The message is omitted, because it may quote a record."""
     frames = traceback.extract_tb(error.__traceback__)
     own = [frame for frame in frames if not any(part in frame.filename for part in ("-packages", "althing_node"))]
     frame = (own or frames or [None])[-1]

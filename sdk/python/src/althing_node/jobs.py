@@ -1,4 +1,4 @@
-"""Job files in Python."""
+"""Reads job files."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ NUMBER = re.compile(r"[-+]?(\d+(\.\d*)?|\.\d+)[eE][-+]?\d+$")
 
 
 def read_job(path: str | os.PathLike[str]) -> dict[str, Any]:
-    """A job file, as `node.job.submit(spec=...)` takes it: to be changed first, or submitted as it is.
+    """Reads a job file into a dictionary that you can edit and pass to `node.job.submit(spec=...)`.
 
     Raises:
         ModuleNotFoundError: PyYAML is not installed.
-        ValueError: the file is no mapping.
+        ValueError: the file is not a mapping.
     """
     require("notebook", "yaml")
     import yaml
@@ -29,5 +29,5 @@ def read_job(path: str | os.PathLike[str]) -> dict[str, Any]:
     with open(path, encoding="utf8") as file:
         job = yaml.load(file, Loader)
     if not isinstance(job, dict):
-        raise ValueError(f"{os.fspath(path)} is no job file: it has no keys.")
+        raise ValueError(f"{os.fspath(path)} is not a job file. It must be a YAML mapping.")
     return job

@@ -14,10 +14,10 @@ TYPES = {"F32": numpy.dtype("<f4"), "U32": numpy.dtype("<u4")}
 
 
 def read_safetensors(file: bytes) -> tuple[dict[str, str], dict[str, numpy.ndarray]]:
-    """Metadata and tensors, by name, without a copy of the data.
+    """Returns the metadata and the tensors by name, without copying the data.
 
     Raises:
-        ValueError: the bytes are no such file.
+        ValueError: the bytes are not a valid safetensors file.
     """
     try:
         data_at = 8 + int.from_bytes(file[:8], "little")
@@ -25,7 +25,7 @@ def read_safetensors(file: bytes) -> tuple[dict[str, str], dict[str, numpy.ndarr
         metadata = header.pop("__metadata__", {})
         tensors = {name: _tensor(memoryview(file)[data_at:], **entry) for name, entry in header.items()}
     except (KeyError, TypeError, AttributeError, ValueError) as error:
-        raise ValueError(f"This is no safetensors file of a node ({error}).") from error
+        raise ValueError(f"This is not a safetensors file from an Althing node ({error}).") from error
     return metadata, tensors
 
 
@@ -34,10 +34,10 @@ def _tensor(data: memoryview, dtype: str, shape: list[int], data_offsets: list[i
 
 
 def fetch_weights(node: Node, job: str, personal: bool = False) -> tuple[dict[str, Any], dict[str, numpy.ndarray]]:
-    """The network of a job's latest model, layer by layer, and its weights by name.
+    """Returns the layers of a job's latest model and its weights by name.
 
     Raises:
-        AlthingError: `model.not_found`, `model.no_personal`; `model.wrong_format` for a model for tables.
+        AlthingError: `model.not_found`, `model.no_personal`, or `model.wrong_format` for a tree model.
     """
     exported = node.model.export(job=job, format="safetensors", personal=personal or None)
     path = next(file["path"] for file in exported["files"] if file["name"].endswith(".safetensors"))

@@ -1,4 +1,4 @@
-"""scikit-learn's linear models and dense networks in an Althing node's jobs, in place of `fit`."""
+"""Federated training of scikit-learn's linear models and MLPs, as a replacement for `fit`."""
 
 from __future__ import annotations
 
@@ -34,23 +34,24 @@ def train(
     groups: Any = None,
     directory: str | os.PathLike[str] | None = None,
 ) -> Any:
-    """Waits for a job that names this trainer, works on its rounds, and returns the fitted estimator.
+    """Waits for a job that names this trainer, trains its rounds, and returns the fitted estimator.
 
-    Loss, hidden layers and activation are the estimator's. Its penalties, solver and learning rates are ignored: how to
-    train is set by the job. `predict`, `predict_proba` and `partial_fit` work on the returned estimator.
+    The estimator supplies the loss, hidden layers and activation. The job controls optimization, so the estimator's
+    penalty, solver and learning rate are ignored. The result supports `predict`, `predict_proba` and `partial_fit`.
 
     Args:
-        X: numbers: an array, a data frame or a sparse matrix. Scale columns by public figures, not by the records' own.
+        X: a numeric array, data frame or sparse matrix. Scale columns by public constants, not by statistics of the
+            records.
         classes: for classifiers, the public list of classes, in the same order at every organization and in the
-            data description. Some may have no records here.
-        bounds: for regressors, the label's public bounds, as in the data description.
-        groups: for each row, the person that it belongs to, such as a patient's number. Epsilon then protects all rows
-            of a person together.
+            schema. A class may have no local records.
+        bounds: for regressors, the label's public bounds, as in the schema.
+        groups: the person that each row belongs to, such as a patient ID. Epsilon then protects all rows of a
+            person together.
 
     Raises:
-        TypeError: the estimator is not a linear model or dense network; trees, for example, cannot be averaged.
-        ValueError: `classes` or `bounds` are missing or do not fit the labels, or X has text or missing values.
-        AlthingError: the node refuses this process; the message says what to do.
+        TypeError: the estimator is not a linear model or MLP. Trees, for example, cannot be averaged.
+        ValueError: `classes` or `bounds` is missing or does not match the labels, or X has text or missing values.
+        AlthingError: the node refused this process. The message says what to do.
     """
     kind = type(estimator).__name__
     if kind not in CLASSIFIERS and kind not in REGRESSORS:
@@ -84,14 +85,14 @@ def train(
 
 def _refusal(kind: str) -> str:
     if kind == "Pipeline":
-        return "Give the last step of the pipeline, and X as the steps before it make it, by figures that all organizations share."
+        return "Pass the last step of the pipeline, and X transformed by the earlier steps with parameters that all organizations share."
     known = ", ".join([*CLASSIFIERS, *REGRESSORS])
-    return f"{kind} cannot be trained together: organizations average parameters, and trees, neighbours and kernels have none. Take one of {known}, or `althing_node.torch`."
+    return f"{kind} is not supported. Federated training averages parameters, which trees, neighbors and kernels lack. Use one of {known}, or `althing_node.torch`."
 
 
 def _given(value: Any, name: str) -> Any:
     if value is None:
-        raise ValueError(f"Give `{name}`: what they are must be public, and the same at every organization.")
+        raise ValueError(f"Pass `{name}`. They must be public and the same at every organization.")
     return value
 
 
@@ -105,7 +106,7 @@ def _numbers(X: Any) -> Any:
         if columns is not None:
             texts = [str(name) for name, kind in columns.items() if kind.kind not in "biuf"]
             if texts:
-                raise ValueError(f"Columns {', '.join(texts)} are not numbers: encode them, in the same way at every organization.")
+                raise ValueError(f"Columns {', '.join(texts)} are not numbers. Encode them in the same way at every organization.")
             X = X.to_numpy(float, na_value=numpy.nan)
         try:
             values = inputs = numpy.asarray(X, float)
@@ -114,7 +115,7 @@ def _numbers(X: Any) -> Any:
     if inputs.ndim != 2:
         raise ValueError(f"X must have rows and columns; it has {inputs.ndim} dimensions.")
     if not numpy.isfinite(values).all():
-        raise ValueError("X has missing or infinite values: fill them in, by figures that all organizations share.")
+        raise ValueError("X has missing or infinite values. Impute them with constants that all organizations share.")
     return inputs
 
 
@@ -124,7 +125,7 @@ def _loss_of(estimator: Any, outputs: int) -> Loss:
         return "logistic" if outputs == 1 else "softmax"
     loss = getattr(estimator, "loss", "squared_error")
     if loss not in LOSSES:
-        raise TypeError(f'{kind}(loss="{loss}") is not trained here. Take one of {", ".join(LOSSES)}.')
+        raise TypeError(f'{kind}(loss="{loss}") is not supported. Use one of {", ".join(LOSSES)}.')
     return LOSSES[loss]
 
 

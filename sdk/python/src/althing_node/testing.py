@@ -1,4 +1,4 @@
-"""A federation on this machine, to try scripts and jobs with: real nodes, which stop when this process ends."""
+"""A local federation for testing scripts and jobs. Its nodes are real daemons that stop when this process exits."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ for process in sys.argv[1:]:
 
 
 class LocalNode(Node):
-    """A node that was started here. Pass its data directory, `directory`, to `train`."""
+    """A node started by this process. Pass its `directory` to `train`."""
 
     def __init__(self, directory: Path, process: subprocess.Popen[bytes]):
         node = connect(directory)
@@ -45,20 +45,21 @@ class LocalNode(Node):
         self._process = process
 
     def start_trainer(self, name: str, work: Callable[..., Any], description: Mapping[str, Any], *arguments: Any) -> Future[Any]:
-        """Runs a function in a thread to train for this node, and registers its records as a data set.
+        """Runs a training function for this node in a thread, and registers its records as a dataset.
 
-        Replaces an earlier trainer and data set of this name, so that a notebook's cell can run again.
+        Replaces any trainer and dataset of the same name, so that a notebook cell can be run again.
 
         >>> def work(directory):
         ...     return train("wards", Net(), records, losses, directory=directory)
         >>> trained = node.start_trainer("wards", work, DESCRIPTION)
-        >>> trained.result()                        # when the job has ended
+        >>> trained.result()                        # waits for the job to end
 
         Args:
-            name: of the trainer and of the data set.
-            work: given this node's data directory, and the further arguments, calls a `train` of this package. Its
-                source is the code that is approved: nodes that are to train together take the same function.
-            description: of the records, as `data.add` takes it.
+            name: the name of both the trainer and the dataset.
+            work: receives this node's data directory and any further arguments, and calls a `train` function of
+                this package. Its source is the approved code, so nodes that train together must use the same
+                function.
+            description: the schema of the records, in the form that `data.add` accepts.
         """
         code = self.directory / "code" / name
         code.mkdir(parents=True, exist_ok=True)
@@ -79,7 +80,7 @@ class LocalNode(Node):
                 raise AlthingError(f"The function for {name} has ended without a job.", code="trainer.away")
             return self.trainer.show(name=name)["attached"] or None
 
-        _until(look, lambda: f"the function for {name} calls no `train`, or not in time")
+        _until(look, lambda: f"the function for {name} did not call `train` in time")
         self.data.add(name=name, path=f"trainer://{name}", description=dict(description))
         return result
 
@@ -95,19 +96,20 @@ def start_federation(
     configuration: Mapping[str, Any] | None = None,
     program: Sequence[str] | None = None,
 ) -> list[LocalNode]:
-    """Starts a node for each organization, and joins them in a federation if there are several.
+    """Starts one node per organization and, if there are several, joins them in a federation.
 
-    They approve each other's jobs automatically. When Python exits, they stop and their data is deleted.
+    The nodes approve each other's jobs automatically. When Python exits, they stop and their data is deleted.
 
     >>> aarhus, basel, cork = start_federation()
     >>> aarhus.data.add(name="wards", path="wards.csv", description=...)
 
     Args:
-        configuration: additional settings of `node.yaml` for all nodes: `{"budgets": {"epsilon": 8, "delta": 1e-5}}`.
-        program: command that runs `althing`; by default the installed one, or `npx`.
+        configuration: extra `node.yaml` settings for all nodes, such as `{"budgets": {"epsilon": 8, "delta":
+            1e-5}}`.
+        program: the command that runs `althing`. Defaults to the installed one, or `npx`.
 
     Raises:
-        AlthingError: `node.not_installed`, or `node.not_started` with what the node said.
+        AlthingError: `node.not_installed`, or `node.not_started` with the node's output.
     """
     program = list(program or _program())
     folder = Path(tempfile.mkdtemp(prefix="althing-"))
@@ -165,7 +167,7 @@ def _program() -> list[str]:
     if shutil.which("npx"):
         # Never another package of this name from the registry.
         return ["npx", "--no", "althing"]
-    message = "The node is not installed: it needs Node.js, and `npm install --global` in a clone of its repository."
+    message = "Althing is not installed. Install Node.js, then run `npm install --global` in a clone of the repository."
     raise AlthingError(message, code="node.not_installed")
 
 
@@ -214,7 +216,7 @@ def _found(nodes: Sequence[LocalNode], organizations: Sequence[str]) -> None:
     def look() -> bool | None:
         return all(_is_whole(node, len(nodes)) for node in nodes) or None
 
-    _until(look, lambda: "the nodes do not find each other")
+    _until(look, lambda: "the nodes did not connect to each other")
 
 
 def _is_whole(node: Node, members: int) -> bool:
@@ -244,4 +246,4 @@ def _end(process: subprocess.Popen[bytes]) -> None:
 
 
 def _not_started(said: str) -> AlthingError:
-    return AlthingError(f"The node has not started. It says:\n{said[-2000:]}", code="node.not_started")
+    return AlthingError(f"The node did not start. Its output:\n{said[-2000:]}", code="node.not_started")

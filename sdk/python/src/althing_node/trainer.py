@@ -1,6 +1,6 @@
-"""The process that trains for an organization's node: it attaches, answers the node's questions, and ends with the trained model.
+"""The trainer process: attaches to a node, answers its requests, and ends with the trained model.
 
-`althing_node.torch` and `althing_node.sklearn` are built on this. For other libraries, write a `Model`.
+`althing_node.torch` and `althing_node.sklearn` build on this module. For other libraries, implement `Model`.
 """
 
 from __future__ import annotations
@@ -42,15 +42,15 @@ Question = tuple[int, Facts, Arrays]
 class Model(Protocol):
     """A model to train. Its parameters are exchanged as one float32 vector, in the order of `layout`.
 
-    The functions may raise, or return a clipped sum or an evaluation that is not finite. They are then called again with
-    halves of the records, until the failing ones are found; these count as zero. So they must keep no state between calls.
+    If a method raises, or returns a clipped sum or evaluation that is not finite, it is called again on halves of
+    the records until the failing ones are found. Those count as zero. Methods must therefore keep no state between
+    calls.
 
     Two more attributes are optional:
-    - `clipped_sum_by_layer(records, norms)`, for jobs with `clipping: per_layer`: the sum alone, with each layer's part of
-      a record's gradient no longer than its own norm. `norms` has one for each layer, by what the names of its tensors have
-      in common up to the last dot.
-    - `unclipped`, a sentence, where layers mix records: the node then takes the model for jobs without record-level privacy
-      alone. It must not depend on the records.
+    - `clipped_sum_by_layer(records, norms)`, for jobs with `clipping: per_layer`, returns only the sum, with each
+    layer of a record's gradient clipped to its own norm. `norms` is keyed by tensor name up to the last dot.
+    - `unclipped` is a sentence that explains why the model's layers mix records. The node then accepts the model
+    only for jobs without record-level privacy. The text must not depend on the records.
     """
 
     layout: Sequence[tuple[str, Sequence[int]]]
@@ -66,20 +66,22 @@ class Model(Protocol):
         """Sets the parameters."""
 
     def clipped_sum(self, records: numpy.ndarray, norm: float) -> tuple[numpy.ndarray, int]:
-        """Sum of the records' gradients, each clipped to `norm`, and how many were short enough without clipping."""
+        """Returns the sum of the records' gradients, each clipped to `norm`, and the number that needed no
+        clipping.
+        """
 
     def gradient_sum(self, records: numpy.ndarray) -> numpy.ndarray:
-        """Sum of the records' gradients."""
+        """Returns the sum of the records' gradients."""
 
     def update(self, records: numpy.ndarray, epochs: int, batch: int, learning_rate: float) -> int:
         """Trains on the records with the model's own loop; returns the number of steps."""
 
     def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float]:
-        """Sum of the records' losses, each from 0 to `bound`, and of their correct answers, each from 0 to 1."""
+        """Returns the sums of the records' losses (each from 0 to `bound`) and accuracies (each from 0 to 1)."""
 
 
 def digest(*parts: bytes) -> bytes:
-    """Hash of a record, by which the node recognizes it: 32 bytes."""
+    """Returns the 32-byte hash by which the node recognizes a record."""
     whole = hashlib.sha256()
     for part in parts:
         whole.update(struct.pack("<Q", len(part)))
@@ -95,21 +97,22 @@ def serve(
     *,
     shapes: Sequence[int] | None = None,
 ) -> None:
-    """Works on a job's rounds until the job ends; `model` then has the trained parameters.
+    """Serves a job's rounds until the job ends, leaving the trained parameters in `model`.
 
-    Reconnects by itself, however long the node was away.
+    Reconnects automatically, however long the node is down.
 
     Args:
         name: the trainer's name, as given to `althing trainer add`.
-        digests: one for each record, by :func:`digest` of everything that the model reads of it.
-        directory: the node's data directory; `ALTHING_DATA_DIR` or `~/.althing` by default.
-        shapes: only if records with equal digests may differ. For each record, a 32-bit hash of what its digest leaves
-            out, or `INCOMPLETE` if that is unknown. The train/test split treats records as interchangeable only if both agree.
+        digests: one per record, computed by :func:`digest` over everything that the model reads from it.
+        directory: the node's data directory. Defaults to `ALTHING_DATA_DIR` or `~/.althing`.
+        shapes: needed only if records with equal digests may differ. For each record, a 32-bit hash of what its
+            digest omits, or `INCOMPLETE` if that is unknown. The train/test split treats records as interchangeable
+            only if both values match.
 
     Raises:
-        AlthingError: the node refuses this process: `trainer.bad_token`, `trainer.changed`, `trainer.replaced`; or
-            there is none when it starts, `node.unreachable`.
-        Exception: what the model raises, if it can evaluate none of the records that are tried before attaching.
+        AlthingError: the node refused this process (`trainer.bad_token`, `trainer.changed`, `trainer.replaced`), or
+            was not running at startup (`node.unreachable`).
+        Exception: the model's error, if it fails to evaluate every record tested before attaching.
     """
     records = numpy.frombuffer(b"".join(digests), numpy.dtype("<u4"))
     layers = {key.rpartition(".")[0] for key, _ in model.layout}
@@ -160,7 +163,7 @@ def serve(
         except AlthingError as error:
             if error.code not in _INTERRUPTIONS:
                 raise
-            _log.warning("Attaching to the node again, as soon as it is there: %s", error)
+            _log.warning("Lost the node, and will reattach when it is back: %s", error)
             node, question = _until_back(attach)
 
 
@@ -179,7 +182,7 @@ def _tell_last(node: _Node, place: int) -> None:
     try:
         node.say(f"answer/{place}", {}, {})
     except AlthingError as error:
-        _log.warning("The model is trained, and the node was not told: %s", error)
+        _log.warning("The model is trained, but the node could not be notified: %s", error)
 
 
 class _Node:
@@ -197,7 +200,7 @@ class _Node:
             raise AlthingError(message, code="trainer.not_found") from error
 
     def say(self, what: str, facts: Facts, arrays: Arrays) -> Question | None:
-        """Sends a message; returns the question that comes back, if there is one."""
+        """Sends a message and returns the node's next request, if any."""
         body = [] if what == "next" else pack(facts, arrays)
         response, answer = self._send(what, body)
         self._session = response.headers.get("althing-session", self._session)
@@ -210,7 +213,7 @@ class _Node:
         return int(response.headers["althing-question"]), question, tensors
 
     def give_up(self, question: int) -> None:
-        """Tells that there will be no answer, which the node would otherwise know after a minute of silence."""
+        """Notifies the node that no answer will come, so that it need not wait for the one-minute timeout."""
         with contextlib.suppress(AlthingError):
             self._send(f"failed/{question}", [])
 
@@ -231,7 +234,7 @@ class _Node:
             response = connection.getresponse()
             return response, response.read()
         except (OSError, http.client.HTTPException) as error:
-            message = f"No node answers at {self._socket} ({error}). Is it running? `althing start` starts it."
+            message = f"Cannot reach a node at {self._socket} ({error}). If it is not running, start it with `althing start`."
             raise AlthingError(message, code="node.unreachable") from error
         finally:
             connection.close()
@@ -258,7 +261,7 @@ class _Progress:
 
 
 def pack(facts: Facts, arrays: Arrays) -> list[Any]:
-    """A safetensors file in pieces: arrays as they lie in memory, all else as JSON texts in the metadata."""
+    """Encodes a safetensors file in chunks: arrays without copying, and everything else as JSON in the metadata."""
     header: dict[str, Any] = {"__metadata__": {name: json.dumps(fact) for name, fact in facts.items()}}
     at, data = 0, []
     for name, values in arrays.items():

@@ -1,4 +1,4 @@
-"""Hugging Face models in an Althing node's jobs, in place of `Trainer.train()`."""
+"""Federated training of Hugging Face models, as a replacement for `Trainer.train()`."""
 
 from __future__ import annotations
 
@@ -46,26 +46,26 @@ def train(
     correct: Measure | None = None,
     directory: str | os.PathLike[str] | None = None,
 ) -> TrainOutput:
-    """Waits for a job that names this trainer, works on its rounds, and leaves the trained model in `trainer`.
+    """Waits for a job that names this trainer, trains its rounds, and leaves the trained model in `trainer`.
 
-    Epsilon protects one item of the training data. Jobs with `fedavg` and without record-level privacy run
-    `trainer.train()` in each round, with its own optimizer and callbacks, and the learning rate, epochs and batches of
-    the job. In all others the node takes the steps, and asks for sums of gradients.
+    Epsilon protects one item of the training data. A `fedavg` job without record-level privacy runs
+    `trainer.train()` in each round, with the trainer's optimizer and callbacks and the job's learning rate, epochs
+    and batch size. In all other jobs, the node requests gradient sums and takes the optimizer steps.
 
     Args:
         name: the trainer's name, as given to `althing trainer add`.
-        losses: `losses(model, batch)` returns one loss for each record; by default the one that the model has for
-            classification of texts or tokens, regression, and language models.
-        correct: `correct(model, batch)` returns each record's share of right answers, for accuracy; by default of the
-            classes or tokens that the model predicts.
-        directory: the node's data directory, if it is not the default one.
+        losses: `losses(model, batch)` returns one loss per record. Defaults to the model's own loss for sequence
+            and token classification, regression and language modeling.
+        correct: `correct(model, batch)` returns each record's accuracy. Defaults to the accuracy of the predicted
+            classes or tokens.
+        directory: the node's data directory, if it is not the default.
 
     Returns:
-        Like `trainer.train()`: the steps, and the loss of the last round on the records that the node holds out.
+        The number of steps and the last round's loss on the test set, in the form that `trainer.train()` returns.
 
     Raises:
-        AlthingError: the node refuses this process; the message says what to do.
-        TypeError: the loss of a single record cannot be derived from the trainer's; give `losses`.
+        AlthingError: the node refused this process. The message says what to do.
+        TypeError: a per-record loss cannot be derived from the trainer's loss. Pass `losses`.
     """
     started = time.monotonic()
     model = _TrainerModel(trainer, losses, correct)
@@ -133,7 +133,7 @@ class _TrainerModel(TorchModel):
         return loss, correct
 
     def finish(self, seconds: float) -> TrainOutput:
-        """What `trainer.train()` leaves behind."""
+        """Leaves the trainer in the state that `trainer.train()` would."""
         state = self._trainer.state
         state.global_step, state.log_history = self._steps, self._history
         last = {name: value for name, value in (self._history or [{}])[-1].items() if name != "step"}
@@ -217,10 +217,10 @@ class _Heads:
             return self._trainer.compute_loss(model, dict(single)).item()
 
     def require_own_loss(self, singles: Sequence[Batch]) -> None:
-        """The trainer's loss of one record is that record's; more than one it mixes.
+        """Checks that the derived per-record loss equals the trainer's own loss on single records.
 
         Raises:
-            TypeError: it is another one than here.
+            TypeError: the two losses differ.
         """
         for single in singles:
             own = self.own_loss(single)
@@ -264,6 +264,6 @@ def _mean(values: torch.Tensor, labels: torch.Tensor) -> torch.Tensor:
 
 def _unknown_loss(model: nn.Module) -> str:
     return (
-        f"The loss of a single record cannot be told from this trainer's, with a model of {type(model).__name__}: "
-        "give `losses=`, a function of model and batch that returns one loss for each record."
+        f"Cannot derive a per-record loss from this trainer with a {type(model).__name__} model. "
+        "Pass `losses=`, a function of the model and batch that returns one loss per record."
     )

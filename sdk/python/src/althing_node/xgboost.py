@@ -1,4 +1,4 @@
-"""A job's explainable boosting machine or boosted trees as an XGBoost model, and records as that takes them."""
+"""Loads a job's explainable boosting machine or boosted trees into XGBoost, and prepares its input."""
 
 from __future__ import annotations
 
@@ -19,25 +19,25 @@ if TYPE_CHECKING:
 
 
 def fetch_booster(node: Node, job: str) -> xgboost.Booster:
-    """The latest model of a job.
+    """Returns a job's latest model as an `xgboost.Booster`.
 
     Raises:
-        AlthingError: `model.not_found`; `model.wrong_format` for a network or a regression.
+        AlthingError: `model.not_found`, or `model.wrong_format` for a neural network or a regression.
     """
     exported = node.model.export(job=job, format="xgboost")
     return xgboost.Booster(model_file=bytearray(node.fetch(exported["files"][0]["path"])))
 
 
 def features(booster: xgboost.Booster, records: pandas.DataFrame) -> pandas.DataFrame:
-    """Records as a file has them, with or without the label, in the columns and types that the model takes.
+    """Converts raw records, with or without the label, to the columns and types that the model expects.
 
     Raises:
-        ValueError: no node wrote the model, a column is not there, or a cell cannot be read or could not have
-            been trained on.
+        ValueError: the model did not come from a node, a column is missing, or a cell is unreadable or would have
+            been rejected in training.
     """
     metadata = booster.attr("althing.records")
     if metadata is None:
-        raise ValueError("This model describes no records: export one with `althing model export --format xgboost`.")
+        raise ValueError("This model has no schema. Export one with `althing model export --format xgboost`.")
     described = json.loads(metadata)
     columns = described["features"].get("columns") or _counted(described, records)
     lacking = [column["name"] for column in columns if column["name"] not in records]
@@ -51,7 +51,7 @@ def _counted(described: dict[str, Any], records: pandas.DataFrame) -> list[dict[
     names = [name for name in records if name != described["label"].get("column")]
     count = described["features"]["count"]
     if len(names) != count:
-        raise ValueError(f"The records have {len(names)} columns beside the label, and the model takes {count}.")
+        raise ValueError(f"The records have {len(names)} columns besides the label, but the model expects {count}.")
     return [{"name": name, "kind": "number"} for name in names]
 
 

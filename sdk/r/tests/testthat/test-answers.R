@@ -38,7 +38,7 @@ test_that("job files are read as the node reads them", {
   writeLines(c("model: {hidden: [16]}", "delta: 1e-6", "missing: no", "stream: true"), file)
   expect_identical(json_of(read_job(file)), '{"model":{"hidden":[16]},"delta":1e-06,"missing":"no","stream":true}')
   writeLines("a text", file)
-  expect_error(read_job(file), "no job file")
+  expect_error(read_job(file), "not a job file")
 })
 
 test_that("warnings in an answer are conditions of their code", {

@@ -36,7 +36,7 @@ test_that("an exact job of an earlier release has its standard errors, and says 
       sums <- lapply(list(1:100, 101:400, 401:900), function(part) trainer$newton_sum(part, silent)$values)
       trainer$write(trainer$read() - Reduce(`+`, sums) / 900)
     }
-    expect_warning(expect_warning(fit <- fit_of(model, trainer$read(), "job", about), "may not have converged"), "held-out fifth")
+    expect_warning(expect_warning(fit <- fit_of(model, trainer$read(), "job", about), "may not have converged"), "the test set")
     expect_equal(summary(fit)$table, coef(summary(known)))
     expect_equal(c(fit$records, fit$df.residual, fit$deviance), c(900, 898, deviance(known)))
     expect_output(print(summary(fit)), "900 records of 3 organizations")

@@ -13,7 +13,7 @@ test_that("messages are safetensors files", {
   whole <- pack(list(), list(a = 1:3))
   expect_identical((length(whole) - 12) %% 8, 0)
   expect_error(read_safetensors(whole[1:(length(whole) - 1)]), "cut off")
-  expect_error(read_safetensors(as.raw(1:4)), "no safetensors file")
+  expect_error(read_safetensors(as.raw(1:4)), "not a safetensors file")
 })
 
 test_that("sums over pieces are those over all, and progress is told in between", {

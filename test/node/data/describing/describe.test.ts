@@ -136,7 +136,7 @@ describe("althing data describe", () => {
 		];
 		const answers: [RegExp, string][] = [
 			[/becomes public/, ""],
-			[/which column is the label\? \[outcome\]/, "ward 7"],
+			[/Which column is the label that models will predict\? \[outcome\]/, "ward 7"],
 			[/invalid answer/, ""],
 			[/outcome: all classes/, "home, died"],
 			[/id: .*\[ignore\]/, ""],

@@ -1,4 +1,4 @@
-"""PyTorch models in an Althing node's jobs, and jobs' models in PyTorch."""
+"""Federated training of PyTorch models, and loading of trained models into PyTorch."""
 
 from ..extras import require
 

@@ -1,4 +1,4 @@
-"""Records of a data set as batches, where the model is."""
+"""Collates a dataset's records into batches on the model's device."""
 
 from __future__ import annotations
 
@@ -19,11 +19,12 @@ T = TypeVar("T")
 
 
 class Batches:
-    """
+    """Reads batches of records by index.
+
     Args:
-        records: with a length, and an item for each record.
-        collate: makes a batch of items, as a `DataLoader` takes it.
-        device: where the model is.
+        records: a sized dataset with one item per record.
+        collate: builds a batch from items, like a `DataLoader`'s `collate_fn`.
+        device: the model's device.
     """
 
     def __init__(self, records: Dataset[Any], collate: Collate | None, device: torch.device):
@@ -49,7 +50,7 @@ class Batches:
         return moved(self._collate(items), self._device)
 
     def of(self, numbers: numpy.ndarray) -> Any:
-        """The batch of these records."""
+        """Returns the batch of these records."""
         if self._is_whole:
             return moved(self._records[torch.from_numpy(numbers)], self._device)
         return self.join(self.items(numbers.tolist()))
@@ -89,7 +90,7 @@ class Batches:
 
 
 def steady_items(records: Any, numbers: Sequence[int]) -> Iterator[Any]:
-    """Each as it is drawn from its own number."""
+    """Returns the items, each read with a seed derived from its index so that augmentation is repeatable."""
     for number in numbers:
         # These draw nothing.
         with contextlib.nullcontext() if type(records) in (TensorDataset, list) else drawn_from(number):
@@ -116,12 +117,14 @@ def drawn_from(seed: int) -> Iterator[None]:
 
 
 def in_parts(numbers: numpy.ndarray, size: int) -> list[numpy.ndarray]:
-    """As few as there can be of `size` at most, of about the same length: batch normalization fails for a record alone."""
+    """Splits indices into the fewest parts of at most `size`. The parts are balanced, because batch normalization
+    fails on a single record.
+    """
     return numpy.array_split(numbers, -(-len(numbers) // size)) if len(numbers) > 0 else []
 
 
 def moved(batch: Any, device: torch.device) -> Any:
-    """A batch with all its tensors on a device."""
+    """Returns the batch with all its tensors moved to a device."""
     if hasattr(batch, "to"):
         return batch.to(device)
     if isinstance(batch, dict):

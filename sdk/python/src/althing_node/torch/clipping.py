@@ -1,4 +1,4 @@
-"""Sums of every record's clipped gradient, in one pass over the batch wherever the model allows it."""
+"""Sums of clipped per-record gradients for DP-SGD, in one pass over the batch if the model allows it."""
 
 from __future__ import annotations
 
@@ -43,15 +43,15 @@ class OneLossEach(TypeError):
 
 
 class ClippedSum:
-    """How a model's records are clipped one by one, found out on the first of them.
+    """Clips and sums per-record gradients, with a method chosen by testing the model on a few records.
 
     Args:
-        losses: `losses(model, batch)`, one for each record.
+        losses: `losses(model, batch)` returns one loss per record.
 
     Raises:
         RecordsMix: the model cannot be trained with record-level privacy.
-        TypeError: `losses` does not return one loss for each record.
-        Exception: what the dataset, the model or `losses` raises, if it does so for every tried record.
+        TypeError: `losses` does not return one loss per record.
+        Exception: the error from the dataset, the model or `losses`, if it fails for every tested record.
     """
 
     def __init__(self, model: nn.Module, losses: Losses, batches: Batches, records: int):
@@ -66,8 +66,8 @@ class ClippedSum:
             tracks = getattr(layer, "track_running_stats", False) and isinstance(layer, nn.modules.instancenorm._InstanceNorm)
             if layer.training and (tracks or isinstance(layer, nn.modules.batchnorm._BatchNorm)):
                 raise RecordsMix(
-                    f"{name} ({type(layer).__name__}) mixes the records of a batch. Use GroupNorm or LayerNorm, or keep what it "
-                    f"has learned: model.train(), then model.{name}.eval()."
+                    f"{name} ({type(layer).__name__}) mixes the records of a batch. Use GroupNorm or LayerNorm, or freeze its "
+                    f"statistics: model.train(), then model.{name}.eval()."
                 )
         if records > 0:
             self._state = ModelState(model, [one for one in model.parameters() if one.requires_grad or one.numel() <= MAX_WATCHED] + self.written)
@@ -79,16 +79,16 @@ class ClippedSum:
                 self._find_out(batches.fitting(tried[:TRIED]), records)
 
     def add(self, records: numpy.ndarray, size: int, groups: Sequence[int], limits: Sequence[float], totals: Sequence[Tensor]) -> int:
-        """Adds the records' gradients to `totals`.
+        """Adds the records' clipped gradients to `totals`.
 
         Args:
-            size: records at once, at most.
-            groups: of each trainable parameter; a record's gradient is clipped in each group by itself.
-            limits: of each group's norm.
+            size: the maximum batch size.
+            groups: the clipping group of each trainable parameter. Each group is clipped separately.
+            limits: the clipping norm of each group.
 
         Returns:
-            How many records were within all limits. One that raises, or whose gradient is not finite, counts as zero
-            and is added to the batches' `failed`.
+            The number of records within all limits. A record that raises, or whose gradient is not finite, counts
+                as zero and is added to the batches' `failed`.
         """
         self._state = ModelState(self._model, self.written)
 
@@ -196,7 +196,7 @@ class ClippedSum:
                 self._state.restore()
             if "CheckpointFunctionBackward" in steps:
                 # It has no gradients for who asks for those of certain parameters, and does not always say so.
-                raise RecordsMix("torch.utils.checkpoint leaves out the gradients of what it computes again: take use_reentrant=False.")
+                raise RecordsMix("torch.utils.checkpoint hides the gradients of recomputed layers. Pass use_reentrant=False.")
             if not self._losses_and_norms(self._batches.of(numbers), 1).isfinite().all():
                 raise NotFinite("The loss or its gradient is not finite for any record that was tried.")
 
@@ -209,7 +209,7 @@ class ClippedSum:
                 raise error from None
             if not in_batch.isfinite().all():
                 raise
-            raise RecordsMix("The model cannot be trained on a record by itself, as with a normalization over the batch.") from error
+            raise RecordsMix("The model cannot be trained on a single record, for example because it normalizes over the batch.") from error
 
     def _memory_in(self, items: Sequence[Any]) -> str | None:
         """The reason for a refusal if a buffer learns from the records: it is reset after each batch, so the model would not work.
@@ -244,8 +244,8 @@ class ClippedSum:
                     mixes = False
             if mixes:
                 return (
-                    "The loss of a record changes when other records are in its batch. Compute no means over the batch, and pad "
-                    "texts to a fixed length, or mask what is padded."
+                    "The loss of a record changes when other records are in its batch. Avoid means over the batch, and pad "
+                    "texts to a fixed length or mask the padding."
                 )
         return None
 
@@ -363,31 +363,31 @@ class ClippedSum:
         named = ", ".join(f"{name or 'the model'} ({type(layer).__name__})" for name, layer in zip(self._units, layers))
         copied = sum(one.numel() for layer in layers for one in layer.parameters())
         warnings.warn(
-            f"{named}: parameters are used in a way that is not known here, so that each record takes a copy of them, "
-            f"{copied} numbers, and private steps take longer.",
+            f"{named}: these parameters are used in an unrecognized way, so each record needs its own copy of "
+            f"{copied} numbers, which slows down DP-SGD.",
             stacklevel=2,
         )
 
     def _go_alone(self) -> None:
         self._most = 1
         warnings.warn(
-            "Records go through the model one by one in private steps, since in a batch they may influence each other or "
-            "their gradients cannot be separated: a step takes as long as all of its records one after the other.",
+            "DP-SGD processes this model's records one by one, which is slow. In a batch, they might influence each "
+            "other, or their gradients cannot be separated.",
             stacklevel=2,
         )
 
 
 def one_loss_each(losses: Losses, model: nn.Module, batch: Any, records: int) -> Tensor:
-    """[records]
+    """Returns the batch's losses, with shape [records].
 
     Raises:
-        TypeError: there are more or fewer.
+        TypeError: `losses` does not return one loss per record.
     """
     found = losses(model, batch)
     if found.numel() != records:
         raise OneLossEach(
-            f"`losses` gives {list(found.shape)} values for a batch of {records}. It must give one for each record: "
-            'reduction="none", and a mean over what belongs to one record, such as the words of a text.'
+            f"`losses` returned {list(found.shape)} values for a batch of {records}. It must return one per record. "
+            'Use reduction="none", and average within each record, for example over the words of a text.'
         )
     return found.flatten()
 
@@ -427,7 +427,7 @@ def _steps_back(losses: Tensor) -> set[str]:
 
 
 def totals_for(parameters: Sequence[Tensor]) -> list[Tensor]:
-    """Zeros in double precision, in the parameters' shapes and in one piece of memory."""
+    """Returns contiguous double-precision zeros in the parameters' shapes."""
     device = parameters[0].device
     # Apple's GPUs have no double precision.
     whole = torch.zeros(sum(one.numel() for one in parameters), dtype=torch.float64, device="cpu" if device.type == "mps" else device)

@@ -81,7 +81,7 @@ class Evaluation:
         finally:
             state.restore()
         if records > 1 and shares.numel() != records:
-            raise TypeError("`correct` does not give one value for each record.")
+            raise TypeError("`correct` must return one value per record.")
         shares = shares.cpu().double().nan_to_num(0).clamp(0, 1).reshape(records, -1).mean(1).nan_to_num(0)
         return torch.stack([losses, shares])
 

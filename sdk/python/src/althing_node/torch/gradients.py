@@ -1,8 +1,9 @@
-"""Every record's gradient of a parameter, in the form that costs least: their norms, and their weighted sum.
+"""Per-record gradients in their cheapest representation, with their norms and weighted sum.
 
-A layer's gradient for one record is a product of what went in and what came back. For large parameters the norm follows
-from these two without the gradient (Li, Tramèr, Liang, Hashimoto 2021, "ghost clipping"), and the weighted sum of all
-records is one more product (Bu, Wang, Zha, Karypis 2022, "book-keeping"). Small gradients are written out.
+A layer's per-record gradient is a product of its input and its output gradient. For large parameters, the norm
+follows from these two factors without materializing the gradient (ghost clipping; Li, Tramèr, Liang and Hashimoto
+2021), and the weighted sum over all records is one more product (book-keeping; Bu, Wang, Zha and Karypis 2022).
+Small gradients are materialized.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ SUM_ROUNDING = 2.0**-22
 
 @dataclass
 class Whole:
-    """As they are: [records, ...]."""
+    """Materialized per-record gradients: [records, ...]."""
 
     values: Tensor
 
@@ -92,7 +93,7 @@ def _is_small(steps: int, rows: int, columns: int) -> bool:
 
 
 def precise(values: Tensor) -> Tensor:
-    """In double precision, which Apple's GPUs do not have."""
+    """Converts to double precision, except on Apple GPUs, which lack it."""
     return (values.cpu() if values.device.type == "mps" else values).double()
 
 

@@ -39,7 +39,7 @@ class RecordsMix(TypeError):
 
 
 def differing(one: Tensor, other: Tensor, tolerance: float) -> int:
-    """The number of records, along the last axis, with a figure that differs by more than a relative tolerance."""
+    """Returns the number of records (last axis) with a measurement that differs by more than a relative tolerance."""
     close = torch.isclose(one.double(), other.double(), tolerance, tolerance / 10, equal_nan=True)
     return int((~close.reshape(-1, close.shape[-1]).all(0)).sum())
 
@@ -66,12 +66,12 @@ def clearly_mixes(losses: Measure, batches: Batches, items: Sequence[Any]) -> bo
 
 
 def is_independent(measure: Measure, batches: Batches, items: Sequence[Any]) -> bool:
-    """Whether the other records' figures stay the same when one record is replaced, with fixed random numbers.
+    """Whether the other records' measurements are unchanged when one record is replaced, with fixed random numbers.
 
-    False also if no two runs can be compared, because they draw different random numbers.
+    Also false if no two runs are comparable because they draw different random numbers.
 
     Args:
-        items: two or more that fit into one batch.
+        items: two or more items that fit into one batch.
     """
     before, drawn = _run(measure, batches, items, SEED)
     outliers = [(-1, _scaled(items[-1], factor), True) for factor in OUTLIERS if _has_floats(items[-1])]
@@ -94,13 +94,15 @@ def is_independent(measure: Measure, batches: Batches, items: Sequence[Any]) -> 
 
 
 def is_independent_in_samples(measure: Measure, batches: Batches, records: int, alone_tolerance: float | None = None) -> bool:
-    """Whether half of a batch keeps its figures when the other half is replaced, in random samples of `records` records.
+    """Whether half of a batch keeps its measurements when the other half is replaced, in random samples of
+    `records` records.
 
-    This finds mixing that needs a rare class (class weights from the batch), a missing value (imputation from the batch)
-    or a coin flip (mixup).
+    This detects mixing that depends on a rare class (class weights from the batch), a missing value (imputation
+    from the batch) or a coin flip (mixup).
 
     Args:
-        alone_tolerance: for figures that are not random. A record is then also compared with itself alone, without padding.
+        alone_tolerance: for deterministic measurements. Each record is then also compared with itself in a batch of
+            one, without padding.
     """
 
     def agrees(sample: numpy.ndarray, seed: int) -> bool:

@@ -1,4 +1,4 @@
-"""Trained models as PyTorch modules, with the node's weights, to be looked at or trained further."""
+"""Loads trained models as PyTorch modules, for inspection or further training."""
 
 from __future__ import annotations
 
@@ -18,21 +18,21 @@ ACTIVATIONS: dict[str, Callable[[], nn.Module]] = {"relu": nn.ReLU, "tanh": nn.T
 
 
 def load_model(node: Node, job: str, *, personal: bool = False) -> nn.Module:
-    """The latest model of a job.
+    """Returns a job's latest model as a PyTorch module.
 
-    It takes rows of the model's inputs, `[records, inputs]`, as the `records.json` of `althing model export --format
-    safetensors` computes them from a file's columns, and gives logits, or the scaled label of a regression.
+    The module accepts `[records, inputs]`, encoded from a file's columns as described by the `records.json` of
+    `althing model export --format safetensors`. It returns logits, or the scaled label of a regression.
 
     Raises:
         AlthingError: `model.not_found`, `model.no_personal`.
-        ValueError: the model has a layer that is not built here; its ONNX file runs anywhere.
+        ValueError: the model has an unsupported layer. Use its ONNX export instead.
     """
     network, weights = fetch_weights(node, job, personal)
     return build_model(network, weights)
 
 
 def build_model(network: Mapping[str, Any], weights: Mapping[str, numpy.ndarray]) -> nn.Module:
-    """A module from a network's description and its weights, both as safetensors files of a node have them."""
+    """Builds a module from the network description and weights in a node's safetensors file."""
     shape = network.get("inputShape") or [network["inputs"]]
     # Images are [height, width, channels] at a node, and the other way round in PyTorch.
     first: list[nn.Module] = [nn.Unflatten(1, shape)] if len(shape) > 1 else []
@@ -49,7 +49,7 @@ def _layers(layers: list[dict[str, Any]], path: str, weights: Tensors, is_image:
         kind, name = layer["kind"], f"{path}.{place}"
         build = BUILDERS.get(kind)
         if build is None or (kind == "residual" and layer["projection"]):
-            raise ValueError(f"A layer of kind {kind} is not built here; `althing model export --format onnx` runs anywhere.")
+            raise ValueError(f"Layers of kind {kind} are not supported. Use `althing model export --format onnx` instead.")
         tensors = {key.removeprefix(f"{name}."): value for key, value in weights.items() if key.startswith(f"{name}.")}
         built.append(build(layer, tensors, is_image))
         is_image = is_image and kind not in ("flatten", "globalAveragePool")

@@ -1,4 +1,4 @@
-"""Attention and recurrent layers out of products with their weights, which PyTorch otherwise computes in one piece."""
+"""Attention and recurrent layers as explicit matrix products, because PyTorch's fused operations hide them."""
 
 from __future__ import annotations
 

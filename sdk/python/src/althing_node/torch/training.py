@@ -1,4 +1,4 @@
-"""A PyTorch model that trains in an Althing node's jobs, in place of a training loop."""
+"""Federated training of a PyTorch model, as a replacement for the training loop."""
 
 from __future__ import annotations
 
@@ -42,29 +42,29 @@ def train(
     collate: Collate | None = None,
     directory: str | os.PathLike[str] | None = None,
 ) -> nn.Module:
-    """Waits for a job that names this trainer, works on its rounds, and returns the trained model.
+    """Waits for a job that names this trainer, trains its rounds, and returns the trained model.
 
     Args:
         name: the trainer's name, as given to `althing trainer add`.
-        model: on the device that trains it; batches are moved there.
-        records: a data set with a length. Epsilon protects one item, which can also be all images of a patient: their
-            number may differ between patients.
-        losses: `losses(model, batch)` returns one loss for each record. The batch is as a `DataLoader` makes it.
-        epoch: `epoch(model, loader)`, a loop of your own over the records, for `fedavg` jobs without record-level
-            privacy; plain gradient steps by default.
-        correct: `correct(model, batch)` returns one value from 0 to 1 for each record, for accuracy; several values of a
-            record are averaged. Not needed if a batch is inputs and class numbers, and the model returns a score for each
-            class. Else accuracy is 0 without it.
-        batch: how many records to process at once if the job does not say; more take more memory. With 1, records cannot
-            influence each other through the batch, whatever the model does.
+        model: the model, already on its training device. Batches are moved there.
+        records: a sized dataset. Epsilon protects one item, which may hold all images of a patient, even if their
+            number varies.
+        losses: `losses(model, batch)` returns one loss per record. Batches are collated as by a `DataLoader`.
+        epoch: `epoch(model, loader)`, your own training loop for `fedavg` jobs without record-level privacy.
+            Defaults to plain gradient steps.
+        correct: `correct(model, batch)` returns each record's accuracy from 0 to 1. Several values for one record
+            are averaged. It is optional if a batch is inputs and class indices and the model returns one score per
+            class. Otherwise, accuracy is reported as 0 without it.
+        batch: the number of records to process together, unless the job sets it. Larger batches use more memory.
+            With 1, records cannot influence each other through the batch, whatever the model does.
         collate: turns a list of items into a batch, like a `DataLoader`'s `collate_fn`.
-        directory: the node's data directory, if it is not the default one.
+        directory: the node's data directory, if it is not the default.
 
     Raises:
-        AlthingError: the node refuses this process; the message says what to do.
-        TypeError: `losses` does not return one loss for each record.
-        Exception: what the dataset, the model, `losses` or `correct` raises, if it does so for every record that is tried
-            before attaching. Otherwise a failing record counts as zero, and is logged.
+        AlthingError: the node refused this process. The message says what to do.
+        TypeError: `losses` does not return one loss per record.
+        Exception: the error from the dataset, the model, `losses` or `correct`, if it fails for every record tested
+            before attaching. Otherwise, a failing record counts as zero and is logged.
     """
     trained = TorchModel(model, records, losses, epoch=epoch, correct=correct, batch=batch, collate=collate)
     digests, shapes = record_hashes(records)
@@ -73,7 +73,7 @@ def train(
 
 
 class TorchModel:
-    """What :func:`althing_node.trainer.serve` asks, answered by a PyTorch model; see :func:`train`."""
+    """Adapts a PyTorch model to :func:`althing_node.trainer.serve`. See :func:`train`."""
 
     def __init__(
         self,
@@ -144,7 +144,9 @@ class TorchModel:
 
     @contextlib.contextmanager
     def stateless(self) -> Iterator[None]:
-        """Afterwards the model keeps nothing of the records but its trainable parameters, which each request overwrites."""
+        """On exit, discards all state derived from the records except the trainable parameters, which each request
+        overwrites.
+        """
         state = ModelState(self._model, self._frozen_written)
         try:
             yield
@@ -158,7 +160,7 @@ class TorchModel:
         return self._clipped_sum(records, [0] * len(self._parameters), [norm])
 
     def clipped_sum_by_layer(self, records: numpy.ndarray, norms: dict[str, float]) -> numpy.ndarray:
-        """The same, with the part of each layer clipped to a norm of its own; `conv1` is that of `conv1.weight`."""
+        """Like `clipped_sum`, but clips each layer to its own norm. `conv1.weight` belongs to the layer `conv1`."""
         layers = list(norms)
         return self._clipped_sum(records, [layers.index(name.rpartition(".")[0]) for name in self._names], list(norms.values()))[0]
 
@@ -231,8 +233,8 @@ class TorchModel:
         own = [name for name, layer in self._model.named_modules() if layer.training and getattr(layer, "running_mean", None) is not None]
         if own:
             warnings.warn(
-                f"{', '.join(own)}: running means and variances are not exchanged. Each organization has those of its own records, "
-                "and so has the model that `train` returns here. The job's own model has none.",
+                f"{', '.join(own)}: running means and variances are not exchanged. The model that `train` returns has this "
+                "organization's local statistics, and the job's global model has none.",
                 stacklevel=3,
             )
 
@@ -254,7 +256,7 @@ class _Sums:
         self._given: Callable[[], object] = lambda: None
 
     def zeros(self) -> list[torch.Tensor]:
-        """In double precision and the parameters' shapes."""
+        """Returns double-precision zeros in the parameters' shapes."""
         if self._totals and self._given() is None:
             for one in self._totals:
                 one.zero_()

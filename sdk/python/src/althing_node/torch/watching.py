@@ -1,4 +1,4 @@
-"""A forward pass in which every use of a trained parameter is seen: what went in, and after the way back what came back."""
+"""A forward pass that records the input and output gradient of every use of a trainable parameter."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ SHARED = -1
 
 
 class NotSeparable(Exception):
-    """The records' gradients cannot be told apart as the model is watched."""
+    """The recorded pass does not allow the records' gradients to be separated."""
 
 
 @dataclass
@@ -56,7 +56,7 @@ class _Seen(torch.autograd.Function):
 
 
 class Places:
-    """Which axis of a layer's inputs the records lie along, found from a record alone and the same one twice."""
+    """The batch axis of each layer's inputs, inferred by running one record alone and then duplicated."""
 
     def __init__(self) -> None:
         self._runs: list[dict[Any, list[tuple[int, ...]]]] = []
