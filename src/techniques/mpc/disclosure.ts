@@ -118,7 +118,10 @@ function outputItems(
 	});
 }
 
-/** What the intersection of keys before a computation reveals. Participants without columns take no part in it. */
+/**
+ * Returns the disclosures of the PSI that precedes a computation. Participants without columns do not take
+ * part in it.
+ */
 export function joinItems(data: {
 	readonly records: number;
 	readonly maximumRecords?: number | undefined;

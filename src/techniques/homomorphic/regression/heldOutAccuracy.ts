@@ -1,9 +1,10 @@
 /**
- * The accuracy of a logistic regression on the held-out records, without revealing any record's score or whether it was
- * classified correctly. The sign of a sum is no polynomial, so a two-party garbled circuit counts the correct predictions.
+ * The test accuracy of a logistic regression, without revealing any record's score or whether it was
+ * classified correctly. The sign of a sum is not a polynomial, so a two-party garbled circuit counts the
+ * correct predictions.
  *
- * The submitter garbles. Each chunk's count is opened to it plus a random mask of the other organization, which finally
- * sends the sum of its masks: only the total is revealed.
+ * The submitter garbles. It learns each chunk's count plus a random mask from the other organization, which
+ * finally sends the sum of its masks. Only the total is revealed.
  */
 import type { Bits, Row } from "../../../../crypto/mpc/circuits/circuit.ts";
 import { add, isLess } from "../../../../crypto/mpc/circuits/integers.ts";
@@ -74,7 +75,7 @@ export async function* contributeToAccuracy(scores: Float64Array, session: Uint8
 	yield* exchanged("masked", { products: BigUint64Array.of(BigInt.asUintN(COUNT_BITS, masks)) });
 }
 
-/** The size of the largest message for this many held-out records. */
+/** Returns the size of the largest message for a test set of this size. */
 export function accuracyMessageBytes(records: number): number {
 	return Math.max(...bytesByTurn(countingCircuit(lanesFor(records))).flat());
 }

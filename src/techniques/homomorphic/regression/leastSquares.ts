@@ -1,10 +1,12 @@
 /**
- * How an encrypted linear regression reaches the least-squares coefficients without a learning rate, and checks that it has.
+ * Makes an encrypted linear regression converge to least squares without a learning rate, and checks its
+ * convergence.
  *
- * Each organization multiplies its gradient by the inverse Gram matrix of its own columns and a constant (block Jacobi), so
- * only correlation between the two organizations' columns slows the descent. The result is a weighted average of the
- * second half of the steps, which cancels the noise of the batches (Polyak and Juditsky 1992). The same average of the
- * gradients is the gradient at that result, and its norm under the inverse Gram matrix measures what is left to descend.
+ * Each organization multiplies its gradient by the inverse Gram matrix of its own columns and a constant
+ * (block Jacobi), so only correlation between the two organizations' columns slows the descent. The result is
+ * a weighted average of the second half of the steps, which cancels mini-batch noise (Polyak and Juditsky
+ * 1992). The same average of the gradients is the gradient at that result, and its norm under the inverse
+ * Gram matrix measures the remaining error.
  */
 import { MATRIX_SCALE } from "./gradient.ts";
 

@@ -133,7 +133,10 @@ export function trainedRecords({ data, evaluation }: Pick<EncryptedJob, "data" |
 	return data.records - Math.ceil(data.records * evaluation.heldOut);
 }
 
-/** With fewer held-out records no quality is computed: it would be close to the error of an individual record. */
+/**
+ * The smallest test set for which a metric is computed. With fewer records, it would be close to an
+ * individual record's error.
+ */
 export const MINIMUM_HELD_OUT = 10;
 
 export function heldOutRecords(spec: Pick<EncryptedJob, "data" | "evaluation">): number {

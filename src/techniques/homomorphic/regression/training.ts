@@ -129,7 +129,7 @@ async function* descend(
 	};
 }
 
-/** Adds the model's quality on the held-out records to the submitter's part. */
+/** Adds the model's test metric to the submitter's part. */
 async function* evaluated(spec: EncryptedJob, part: Part, records: StageRecords, keys: Keys): Exchange<Part> {
 	const { heldOutFeatures: features, heldOutLabels: labels } = records;
 	const { kind } = spec.model;

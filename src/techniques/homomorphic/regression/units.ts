@@ -1,4 +1,4 @@
-/** How a schema scales columns and label, so that weights can be reported in the units of the file. */
+/** Recovers a schema's scaling of columns and label, so that weights can be reported in the file's units. */
 
 import type { Bounds } from "../../../data/features/featureColumns.ts";
 import { FeatureEncoder, rangeOf } from "../../../data/features/featureEncoder.ts";

@@ -11,7 +11,8 @@ import { bitsToHold, overflowOf } from "./comparison.ts";
 import { Numbers, requireRoom } from "./numbers.ts";
 
 /**
- * One input of each organization with records, by place. Each value is shared bit by bit and is exactly in the range.
+ * Returns one input per contributor, by party index. Each value is shared bit by bit, which proves that it is
+ * in range.
  * @param range in units of 2^-fraction
  */
 export function boundedInputs(

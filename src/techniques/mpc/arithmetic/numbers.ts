@@ -32,8 +32,8 @@ export class Numbers {
 	readonly range: Range;
 
 	/**
-	 * @param range what the vector's integers are within: for inputs what they are validated against (bounds.ts),
-	 *   for anything else what the program's author has shown for all inputs that pass validation
+	 * @param range bounds on the vector's integers. Inputs are validated against it (bounds.ts). For other
+	 *   values, the program's author must prove it for all valid inputs.
 	 * @throws AlthingError `mpc.number_too_large`
 	 */
 	constructor(circuit: CircuitBuilder, vector: Vector, fraction: number, range: Range) {

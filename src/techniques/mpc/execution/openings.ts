@@ -145,7 +145,10 @@ export class Openings {
 		return hashFields("althing/mpc-coins/1", transcript, field.encode(this.#opened(shares)));
 	}
 
-	/** By place. @throws AlthingError `mpc.malformed` */
+	/**
+	 * Decodes each sender's vector.
+	 * @throws AlthingError `mpc.malformed`
+	 */
 	#read(received: readonly Uint8Array[], length: number, senders = this.#own.parties): BigUint64Array[] {
 		return received.slice(0, senders).map((bytes, place) => decodedFrom(this.#field, bytes, length, place));
 	}

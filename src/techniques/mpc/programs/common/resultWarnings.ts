@@ -1,7 +1,10 @@
 /** Warnings that several programs share. */
 import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 
-/** A warning about some columns, or false if there are none. @param message receives their names */
+/**
+ * Returns a warning about some columns, or false if there are none.
+ * @param message receives their names
+ */
 export function aboutColumns(
 	code: string,
 	columns: readonly string[],

@@ -29,7 +29,10 @@ export function revealedMoments(columns: readonly Measure[]): Revealed {
 	};
 }
 
-/** What {@link openNoised} opened: records, the sum of one column, or that of the products of two. */
+/**
+ * Reads the outputs of {@link openNoised}: the number of records, a column's sum, or the sum of two columns'
+ * products.
+ */
 export function noisedMoment({ outputs, deviation }: Opened, columns: number) {
 	const place = (i?: number, j?: number) => {
 		if (i === undefined) return 0;

@@ -1,4 +1,4 @@
-/** The table of an exact linear regression and its warnings, computed in the clear from what was opened. */
+/** Builds the table and warnings of an exact linear regression from the opened values. */
 import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { rangeOf } from "../../../queries/localVector.ts";
 import type { Opened } from "../../program.ts";

@@ -14,12 +14,12 @@ export interface NoisedCurves {
 }
 
 /**
- * Kaplan-Meier curves from noised numbers of records that end in each interval.
+ * Computes Kaplan-Meier curves from the noised numbers of events and censorings in each interval.
  *
- * To first order the curve's relative error is the sum of those of its factors 1 - d / n, and each noised number is in n
- * of all intervals up to its own.
- * @param ends by group: of each interval the events, then of each interval the other ends
- * @param deviation standard deviation of each number's noise, in records
+ * To first order, a curve's relative error is the sum of those of its factors 1 - d / n. Each noised count is
+ * part of n in every interval up to its own.
+ * @param ends for each group, the events of each interval, followed by the censorings of each interval
+ * @param deviation standard deviation of each count's noise, in records
  */
 export function noisedCurves(ends: Float64Array, intervals: number, deviation: number): NoisedCurves {
 	const groups = Array.from({ length: ends.length / (2 * intervals) }, (_, group) =>
@@ -35,7 +35,7 @@ export function noisedCurves(ends: Float64Array, intervals: number, deviation: n
 function curveOf(ends: Float64Array, intervals: number, deviation: number): NoisedCurves {
 	const atRisk = new Float64Array(intervals + 1);
 	for (let i = intervals - 1; i >= 0; i--) atRisk[i] = atRisk[i + 1]! + ends[i]! + ends[intervals + i]!;
-	/** Up to each interval: how the curve's logarithm falls with one more record at risk, summed up. */
+	/** The cumulative derivative of the curve's logarithm with respect to the number at risk. */
 	const slopes: number[] = [];
 	const ownSlopes: number[] = [];
 	let curve = 1;

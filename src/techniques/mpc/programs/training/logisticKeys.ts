@@ -106,7 +106,7 @@ export function takesIrls(
 	return elements * (parties === 2 ? TWO_PARTY_COST : 2 ** guardBits(parties)) <= MAX_IRLS_ELEMENTS;
 }
 
-/** What an organization shares. The circuit asks for the rows in the form of its solver. */
+/** Returns an organization's inputs in the forms of all solvers. The circuit selects the ones it needs. */
 export function trainingInputs(
 	choice: LogisticChoice,
 	records: QueryRecords,

@@ -83,7 +83,7 @@ function openFits(circuit: StageCircuit, choice: Choice, width: number): void {
 	openEstimates(circuit, l2 === 0 && all === training ? classifier : newtonFit(all, 0, steps));
 }
 
-/** Of a fit that has not converged, only that fact is opened. */
+/** If a fit has not converged, only that fact is opened. */
 function openEstimates(
 	circuit: StageCircuit,
 	{ coefficients, spreads, factors, isConverged }: NewtonFit,
@@ -113,8 +113,8 @@ function openApproximate(circuit: StageCircuit, choice: Choice, description: Dat
 }
 
 /**
- * How many held-out records the model classifies correctly, and how many there are, with the features' fraction.
- * Rounds: 2, and those of a comparison.
+ * Counts the test records and the correctly classified ones, with the features' fractional bits. Rounds: one
+ * comparison, plus 2.
  */
 function tested(
 	{ features, targets }: { readonly features: Numbers; readonly targets: Bits },
@@ -128,10 +128,10 @@ function tested(
 		SCORE_BITS,
 		largest,
 	);
-	// The 1 at the end of a row says that there is a record.
+	// The last column is 1 for a record and 0 for padding.
 	const exists = features.at(indices(count).map((row) => row * width + width - 1));
 	const records = exists.sum();
-	// Predicted and true, or neither.
+	// Correct predictions are the true positives plus the true negatives.
 	const surplus = isAtLeast(scores, [0n]).matrixTimes(targets.scaled(2n).minus(exists), {
 		rows: 1,
 		inner: count,

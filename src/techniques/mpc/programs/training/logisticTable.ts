@@ -1,4 +1,4 @@
-/** The result of a logistic regression, computed in the clear from what was opened. */
+/** Builds the result of a logistic regression from the opened values. */
 import type { DatasetSchema } from "../../../../data/schema.ts";
 import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import type { Opened } from "../../program.ts";

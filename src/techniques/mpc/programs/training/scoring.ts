@@ -82,7 +82,7 @@ export const scoring: Program<Choice> = {
 			for (let site = 0; site < circuit.contributors; site++) {
 				const own = indices(perSite).map((i) => site * perSite + i);
 				circuit.output(`scores/${site}`, opened.at(own).vector, [site]);
-				// The 1 at the end of a row says that there is a record.
+				// The last column is 1 for a record and 0 for padding.
 				const ends = own.map((row) => row * width + width - 1);
 				circuit.output(`exists/${site}`, rows.at(ends).vector, [site]);
 			}
