@@ -27,7 +27,7 @@ export function hasCode<Code extends string>(error: unknown, code: Code): error 
 	return error instanceof AlthingError && error.code === code;
 }
 
-/** The code of anything that was thrown; `internal` for a defect. */
+/** Returns the code of a thrown value, or `internal` if it is not an AlthingError. */
 export function codeOf(error: unknown): string {
 	return error instanceof AlthingError ? error.code : "internal";
 }

@@ -5,7 +5,7 @@ export function partsOf(bytes: ByteParts): readonly Uint8Array[] {
 	return bytes instanceof Uint8Array ? [bytes] : bytes;
 }
 
-/** In one piece: a copy, unless they are already. */
+/** Returns the parts as one array. Copies only if there is more than one part. */
 export function joined(bytes: ByteParts): Uint8Array {
 	if (bytes instanceof Uint8Array) return bytes;
 	const [first, ...others] = bytes;
@@ -17,7 +17,7 @@ export function sizeOf(parts: readonly Uint8Array[]): number {
 	return parts.reduce((size, { length }) => size + length, 0);
 }
 
-/** @returns the target, which has the parts one after the other */
+/** Writes the parts consecutively into `target`, and returns it. */
 export function writtenInto(target: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
 	let at = 0;
 	for (const part of parts) {

@@ -17,7 +17,7 @@ export type Encodable =
 	| readonly Encodable[]
 	| { readonly [key: string]: Encodable | undefined };
 
-/** Largest input {@link decodeCanonical} takes unless the caller says otherwise: one network message. */
+/** The default input limit of {@link decodeCanonical}: the size of one network message. */
 const DEFAULT_MAX_BYTES = 1024 * 1024;
 
 /** Deepest nesting of arrays and maps; far above every message, far below the stack's limit. */
@@ -33,7 +33,8 @@ export function encodeCanonical(value: Encodable): Uint8Array {
 }
 
 /**
- * The same encoding in parts that follow each other: long byte strings in it are not copied, and not to be changed.
+ * Like {@link encodeCanonical}, but returns consecutive parts. Long byte strings are not copied, and must not
+ * be modified.
  * @throws AlthingError `encoding.unsupported`
  */
 export function encodeCanonicalParts(value: Encodable): readonly Uint8Array[] {

@@ -9,8 +9,8 @@ const SHORT_TEXT = 24;
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * V8 keeps arrays of up to so many bytes in its heap, and allocates a buffer for one as soon as native code is handed it,
- * or its `buffer` or a `subarray` is asked for: that costs ten times what reading it does.
+ * V8 stores typed arrays up to this size on its heap. Passing one to native code, or accessing its `buffer`
+ * or a `subarray`, allocates a buffer, which costs ten times as much as reading it.
  */
 export const SHORT_BYTES = 64;
 
@@ -90,7 +90,7 @@ class Reader {
 			previousAt = keyAt;
 			previousEnd = this.#at;
 			const value = this.value(depth - 1);
-			// Assigned plainly, it would set the object's prototype.
+			// A plain assignment would set the object's prototype.
 			if (key === "__proto__")
 				Object.defineProperty(values, key, { value, configurable: true, enumerable: true, writable: true });
 			else values[key] = value;
@@ -122,7 +122,7 @@ class Reader {
 		return text;
 	}
 
-	/** The number that belongs to a value's first byte: the value itself, or how much follows. */
+	/** Reads the argument of a data item: its value or its length. */
 	#argument(minor: number): number | bigint {
 		if (minor < 24) return minor;
 		const at = this.#at;
@@ -185,7 +185,7 @@ class Reader {
 		this.#at += size;
 	}
 
-	/** @returns where the bytes begin that it passes */
+	/** Skips `size` bytes and returns their offset. */
 	#take(size: number | bigint): number {
 		const at = this.#at;
 		this.#skip(Number(size));

@@ -8,29 +8,32 @@ import type { Encodable } from "./cbor.ts";
 const MAJOR = { unsigned: 0, negative: 1, bytes: 2, text: 3, array: 4, map: 5 } as const;
 const SIMPLE = { false: 0xf4, true: 0xf5, null: 0xf6, half: 0xf9, single: 0xfa, double: 0xfb } as const;
 const FIRST_BYTES = 4096;
-/** A writer's buffer up to this size serves the next one. */
+/** Buffers up to this size are reused by the next writer. */
 const KEPT_BYTES = 2 ** 20;
-/** Byte strings from here on are parts of their own: nothing grows around them. */
+/** Byte strings of at least this size become separate parts, and are not copied into the buffer. */
 const OWN_PART_BYTES = 2 ** 16;
 /** Native encoding costs more than a short loop up to about here. */
 const SHORT_TEXT = 48;
 const FEW_KEYS = 16;
 
-/** @throws Error saying what of the value has no encoding */
+/** @throws Error if part of the value cannot be encoded */
 export function writeCanonical(value: Encodable): Uint8Array {
 	const writer = new Writer();
 	writer.value(value);
 	return joined(writer.written());
 }
 
-/** The same in parts: long byte strings are those of the value itself. */
+/** Like {@link writeCanonical}, but returns parts that alias the value's long byte strings. */
 export function writeCanonicalParts(value: Encodable): readonly Uint8Array[] {
 	const writer = new Writer();
 	writer.value(value);
 	return writer.written();
 }
 
-/** Overwritten with zeros. A writer takes it away, so that one that a getter starts meanwhile has its own. */
+/**
+ * A zeroed buffer for reuse. A writer takes ownership of it, so a nested encoding started by a getter
+ * allocates its own.
+ */
 let spare: Buffer | undefined;
 
 class Writer {
@@ -42,7 +45,7 @@ class Writer {
 		spare = undefined;
 	}
 
-	/** Ends the writing. Each part that is not the value's own is a copy of its own size. */
+	/** Finishes writing. Parts that do not alias the value are exact-size copies. */
 	written(): readonly Uint8Array[] {
 		this.#endPart();
 		if (this.#bytes.length <= KEPT_BYTES) spare = this.#bytes;
@@ -147,7 +150,7 @@ class Writer {
 				: this.#bytes.writeUInt16BE(half, this.#at);
 	}
 
-	/** A value's first byte, and the shortest form of the number that belongs to it. */
+	/** Writes a data item's initial byte and its shortest argument. */
 	#head(major: number, size: number | bigint): void {
 		this.#reserve(9);
 		const bytes = this.#bytes;
@@ -187,7 +190,7 @@ function isAscii(text: string): boolean {
 	return true;
 }
 
-/** In place. The few keys of a message are sorted by insertion before `sort` has set itself up. */
+/** Sorts in place. For a few keys, insertion sort beats the setup cost of `sort`. */
 function sorted(keys: string[]): string[] {
 	if (keys.length > FEW_KEYS || !keys.every(isAscii)) return keys.sort(byEncoding);
 	for (let i = 1; i < keys.length; i++) {
@@ -210,7 +213,10 @@ function byEncoding(a: string, b: string): number {
 	return first.length - second.length || Buffer.compare(first, second);
 }
 
-/** Bits of a number of single precision as half a float, if it is one; of the lowest range, powers of two alone. */
+/**
+ * Returns the float16 bits of a float32, or undefined if it has none. Among subnormals, only powers of two
+ * qualify.
+ */
 function halfOf(value: number): number | undefined {
 	const magnitude = Math.abs(value);
 	const sign = value < 0 ? 0x8000 : 0;

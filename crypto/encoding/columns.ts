@@ -4,19 +4,22 @@
  */
 import { AlthingError } from "../error.ts";
 
-/** Row i has `sizeBytes` bytes from `i strideBytes` on. */
+/** Row i has `sizeBytes` bytes at offset `i * strideBytes`. */
 export interface Column {
 	readonly bytes: Uint8Array;
 	readonly sizeBytes: number;
 	readonly strideBytes: number;
 }
 
-/** Rows in these very bytes; without a gap between them, unless the stride says so. */
+/** Views `bytes` as rows without copying. Rows are contiguous unless a stride is given. */
 export function column(bytes: Uint8Array, sizeBytes: number, strideBytes = sizeBytes): Column {
 	return { bytes, sizeBytes, strideBytes };
 }
 
-/** Copies of the rows. @throws AlthingError `crypto.bad_length` for one of another size */
+/**
+ * Copies rows into a new column.
+ * @throws AlthingError `crypto.bad_length` if a row has the wrong size
+ */
 export function columnOf(rows: readonly Uint8Array[], sizeBytes: number): Column {
 	const bytes = new Uint8Array(rows.length * sizeBytes);
 	for (let i = 0; i < rows.length; i++) {
@@ -27,19 +30,22 @@ export function columnOf(rows: readonly Uint8Array[], sizeBytes: number): Column
 	return column(bytes, sizeBytes);
 }
 
-/** A view. @throws AlthingError `crypto.bad_length` for a row that is not there */
+/**
+ * Returns a view of one row.
+ * @throws AlthingError `crypto.bad_length` if the row is out of range
+ */
 export function rowOf({ bytes, sizeBytes, strideBytes }: Column, row: number): Uint8Array {
 	if (row * strideBytes + sizeBytes > bytes.length)
 		throw new AlthingError("crypto.bad_length", `A column has no row ${row}.`);
 	return bytes.subarray(row * strideBytes, row * strideBytes + sizeBytes);
 }
 
-/** Views of the same bytes of every row. */
+/** Returns a view of the same byte range in every row. */
 export function partOfRows({ bytes, strideBytes }: Column, from: number, sizeBytes: number): Column {
 	return column(bytes.subarray(from), sizeBytes, strideBytes);
 }
 
-/** Copies so many rows to the same rows of another column, which are as long. */
+/** Copies the first `count` rows into another column with the same row size. */
 export function copyRows(count: number, to: Column, source: Column): void {
 	for (let i = 0; i < count; i++)
 		copyBytes(to.bytes, i * to.strideBytes, source.bytes, i * source.strideBytes, source.sizeBytes);

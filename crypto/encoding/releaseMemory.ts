@@ -8,7 +8,7 @@ export function releaseMemory(array: Uint8Array | Uint32Array | BigUint64Array):
 	if (array.byteLength === array.buffer.byteLength) releaseBuffer(array);
 }
 
-/** The same for all that lies in the memory of an array, which may be a part of it. */
+/** Frees the array's entire underlying buffer, even if the array covers only part of it. */
 export function releaseBuffer({ buffer }: ArrayBufferView): void {
 	if (buffer instanceof ArrayBuffer) buffer.transfer(0);
 }

@@ -14,15 +14,18 @@ import { CIPHERTEXT_HEADER, type Opened, openContext, primesOf, readCiphertext }
 export const PLAIN_BITS = 48;
 const PLAIN_MODULUS = 2n ** BigInt(PLAIN_BITS);
 const PRIME_BITS = [60, 60, 60, 38];
-/** Primes of a ciphertext: the last one is for keys that are not needed here. */
+/**
+ * The number of primes in a ciphertext's modulus. The last prime is only for key switching, which is not
+ * used.
+ */
 const PRIMES = PRIME_BITS.length - 1;
-/** What the library writes before a plaintext's numbers. */
+/** The size in bytes of a serialized plaintext's header. */
 export const PLAINTEXT_HEADER = 88;
 
 /** Coefficients modulo the first prime, then modulo the second, and so on. */
 export type Polynomial = BigUint64Array<ArrayBuffer>;
 
-/** How many numbers a plaintext has. */
+/** Returns the number of coefficients in a plaintext. */
 export function coefficientCount(securityBits: SecurityBits): number {
 	return degreeFor(securityBits, PRIME_BITS);
 }
@@ -33,7 +36,7 @@ export function ciphertextBytes(securityBits: SecurityBits): number {
 
 export class CoefficientRing {
 	readonly opened: Opened;
-	/** Coefficients of a polynomial. */
+	/** The number of coefficients in a polynomial. */
 	readonly degree: number;
 	/** The ciphertexts' modulus is their product. */
 	readonly primes: readonly bigint[];
@@ -58,7 +61,11 @@ export class CoefficientRing {
 		empty.delete();
 	}
 
-	/** Signed whole numbers as a plaintext. @param placeOf where each one goes @throws AlthingError `encryption.too_long` */
+	/**
+	 * Encodes signed integers as a plaintext.
+	 * @param placeOf maps a value's index to its coefficient's index
+	 * @throws AlthingError `encryption.too_long`
+	 */
 	plaintextOf(values: Float64Array | Int32Array, placeOf: (i: number) => number = (i) => i): Plaintext {
 		if (values.length > this.degree || !values.every(Number.isSafeInteger))
 			throw new AlthingError(
@@ -108,7 +115,10 @@ export class CoefficientRing {
 		return words;
 	}
 
-	/** @throws AlthingError `encryption.malformed` for other parameters, other sizes and anything that is no ciphertext */
+	/**
+	 * Parses a received ciphertext.
+	 * @throws AlthingError `encryption.malformed` if it is invalid, or has the wrong size or parameters
+	 */
 	read(bytes: Uint8Array): Ciphertext {
 		requireSize(bytes, this.#bytesOf(PRIMES), "A ciphertext");
 		return readCiphertext(this.opened, bytes, PRIMES);
@@ -123,7 +133,7 @@ export class CoefficientRing {
 		return ciphertext.saveToArray(this.opened.seal.ComprModeType.none) as Uint8Array;
 	}
 
-	/** The ciphertext of two polynomials, as {@link write} would. */
+	/** Serializes two polynomials as a ciphertext, in the format of {@link write}. */
 	written(first: Polynomial, second: Polynomial): Uint8Array {
 		const bytes = new Uint8Array(CIPHERTEXT_HEADER + first.byteLength + second.byteLength);
 		bytes.set(this.#header);
@@ -132,7 +142,7 @@ export class CoefficientRing {
 		return bytes;
 	}
 
-	/** @param second may be 0, unlike in what {@link read} takes */
+	/** @param second may be zero, which {@link read} would reject */
 	ciphertextOf(first: Polynomial, second: Polynomial): Ciphertext {
 		const ciphertext = new this.opened.seal.Ciphertext();
 		ciphertext.loadFromArray(this.opened.context, this.written(first, second));
@@ -149,7 +159,7 @@ export class CoefficientRing {
 		return [first as Polynomial, second as Polynomial];
 	}
 
-	/** @throws AlthingError `encryption.malformed` for bytes that are no {@link Polynomial} */
+	/** @throws AlthingError `encryption.malformed` if the bytes are not a {@link Polynomial} */
 	readPolynomial(bytes: Uint8Array): Polynomial {
 		const polynomial = new BigUint64Array(bytes.slice().buffer.slice(0, bytes.length - (bytes.length % 8)));
 		const isOne =
@@ -162,7 +172,7 @@ export class CoefficientRing {
 		return polynomial;
 	}
 
-	/** Small signed numbers. */
+	/** Converts small signed coefficients to a polynomial. */
 	polynomialOf(coefficients: Int32Array): Polynomial {
 		const polynomial: Polynomial = new BigUint64Array(this.degree * this.primes.length);
 		for (const [k, prime] of this.primes.entries())
@@ -173,7 +183,7 @@ export class CoefficientRing {
 		return polynomial;
 	}
 
-	/** Times the variable to a power below twice the degree: to that of the degree it is -1. */
+	/** Multiplies by x^power, for a power below twice the degree (x^degree = -1). */
 	shifted(polynomial: Polynomial, power: number): Polynomial {
 		const { degree } = this;
 		const result: Polynomial = new BigUint64Array(polynomial.length);
@@ -196,7 +206,10 @@ export class CoefficientRing {
 			}
 	}
 
-	/** Adds uniform numbers below 2^bits, in place: noise that drowns all that computations leave. @param bits from 64 to 128 */
+	/**
+	 * Adds uniform flooding noise below 2^bits in place, to hide the noise left by computation.
+	 * @param bits 64 to 128
+	 */
 	flood(polynomial: Polynomial, bits: number): void {
 		const words = new BigUint64Array(randomBytes(16 * this.degree).buffer as ArrayBuffer);
 		for (let i = 0; i < this.degree; i++) {

@@ -19,10 +19,10 @@ import { hashFields, sha256 } from "../primitives/hash.ts";
 import { randomBytes } from "../primitives/random.ts";
 import { bytesOf, type CoefficientRing, type Polynomial } from "./coefficientRing.ts";
 
-/** Largest coefficients of honest secrets. */
+/** The largest absolute coefficient of an honest secret. */
 export const MAX_ERROR = 21;
 const MAX_MASK = 2 ** 26;
-/** Work of guessing all challenges, as a power of two. */
+/** The base-2 logarithm of the work needed to guess all challenges. */
 const SOUNDNESS_BITS = 128;
 const HASH_BYTES = 32;
 
@@ -37,7 +37,7 @@ function repetitions(degree: number): number {
 	return Math.ceil(SOUNDNESS_BITS / Math.log2(2 * degree));
 }
 
-/** For polynomials of a degree. */
+/** Returns the size of a proof for polynomials of this degree. */
 export function proofBytes(degree: number): number {
 	return HASH_BYTES + repetitions(degree) * 2 * degree * Int32Array.BYTES_PER_ELEMENT;
 }
@@ -46,11 +46,11 @@ export class CommonFactor {
 	readonly polynomial: Polynomial;
 	readonly #ring: CoefficientRing;
 	readonly #evaluator: Evaluator;
-	/** Both polynomials of it, transformed for products. */
+	/** A ciphertext with the polynomial in both components, in NTT form. */
 	readonly #twice: Ciphertext;
 	readonly #level: ParmsIdType;
 
-	/** @param seed 32 bytes, which make the polynomial */
+	/** @param seed 32 bytes from which the polynomial is derived */
 	constructor(ring: CoefficientRing, seed: Uint8Array) {
 		this.#ring = ring;
 		this.#evaluator = new ring.opened.seal.Evaluator(ring.opened.context);
@@ -74,7 +74,7 @@ export class CommonFactor {
 		return sample;
 	}
 
-	/** @param context what the proof is for: it is of no use elsewhere */
+	/** @param context binds the proof to one purpose */
 	prove(sample: Polynomial, secrets: SampleSecrets, context: Uint8Array): Uint8Array {
 		for (;;) {
 			const masks = Array.from({ length: repetitions(this.#ring.degree) }, () => ({
@@ -90,7 +90,7 @@ export class CommonFactor {
 				const { factor, errors } = masks[i] as SampleSecrets;
 				return [added(factor, secrets.factor, shift), added(errors, secrets.errors, shift)];
 			});
-			// What lies further out would come of one secret more often than of another.
+			// Rejection sampling: the distribution of larger responses would depend on the secret.
 			if (!answers.every((answer) => isWithin(answer, MAX_MASK - MAX_ERROR - 1))) continue;
 			const proof = new Uint8Array(proofBytes(this.#ring.degree));
 			proof.set(challenge);
@@ -110,7 +110,7 @@ export class CommonFactor {
 			const commitments = () =>
 				this.#shiftsOf(challenge).map((shift, i) => {
 					const commitment = this.sampleOf({ factor: answer(2 * i), errors: answer(2 * i + 1) });
-					// Further by the degree is times -1.
+					// Shifting by the degree negates.
 					this.#ring.add(commitment, this.#ring.shifted(sample, (shift + degree) % (2 * degree)));
 					return commitment;
 				});

@@ -20,14 +20,14 @@ import { CoefficientRing, coefficientCount, PLAIN_BITS } from "./coefficientRing
 import type { SecurityBits } from "./parameters.ts";
 import { loadReceived } from "./seal.ts";
 
-/** Largest entries of the matrix: the noise of a product grows with them. */
+/** The largest absolute matrix entry. A product's noise grows with it. */
 const MAX_FACTOR = 2 ** 17;
-/** Of the noise in a reply: see above. */
+/** The size of the flooding noise in a reply. */
 const FLOOD_BITS = 96;
 /** Products that may be added up in one reply. */
 const MAX_SUMMED = 16;
 
-/** Who has the vector. Its key lives in this object alone. */
+/** The party that holds the vector. Its secret key exists only in this object. */
 export class VectorOwner {
 	readonly #ring: CoefficientRing;
 	readonly #encryptor: Encryptor;
@@ -62,9 +62,10 @@ export class VectorOwner {
 	}
 
 	/**
-	 * The masked products, in order.
-	 * @param replies of {@link MatrixOwner.multiply}
-	 * @throws AlthingError `encryption.malformed`, `encryption.noise_exhausted` for what was not made under this key, too
+	 * Decrypts the masked products, in row order.
+	 * @param replies from {@link MatrixOwner.multiply}
+	 * @throws AlthingError `encryption.malformed`; `encryption.noise_exhausted`, also for a reply under another
+	 *   key
 	 */
 	open(replies: readonly Uint8Array[], layout: ProductLayout): BigUint64Array {
 		const { opened, degree } = this.#ring;
@@ -92,7 +93,7 @@ export class VectorOwner {
 		return products;
 	}
 
-	/** Gives back its memory, the key's first of all. */
+	/** Frees the native memory, including the key. */
 	free(): void {
 		this.#encryptor.delete();
 		this.#decryptor.delete();
@@ -119,7 +120,7 @@ export function productLayout(securityBits: SecurityBits, rows: number, length: 
 	return { rows, length, perReply, replies: Math.ceil(rows / perReply) };
 }
 
-/** Who has the matrix. */
+/** The party that holds the matrix. */
 export class MatrixOwner {
 	readonly #ring: CoefficientRing;
 	readonly #encryptor: Encryptor;
@@ -140,10 +141,10 @@ export class MatrixOwner {
 	}
 
 	/**
-	 * The sum of matrices times vectors.
-	 * @param vectors encrypted by the other side
-	 * @param matrices one for each: whole numbers up to 2^17, row after row
-	 * @returns replies for {@link VectorOwner.open}, and the masks that are in what it gives, row by row
+	 * Computes the masked sum of matrix-vector products.
+	 * @param vectors encrypted by the other party
+	 * @param matrices one per vector: row-major integers up to 2^17
+	 * @returns replies for {@link VectorOwner.open}, and the mask of each row
 	 * @throws AlthingError `encryption.malformed`, `encryption.too_large`
 	 */
 	multiply(
@@ -189,7 +190,7 @@ export class MatrixOwner {
 		const [from, to] = [place * perReply, Math.min(rows, (place + 1) * perReply)];
 		for (const [k, vector] of vectors.entries()) {
 			const part = (matrices[k] as Float64Array).subarray(from * length, to * length);
-			// A product with nothing but zeros is no encryption.
+			// A product with zero would be a transparent ciphertext.
 			if (part.every((value) => value === 0)) continue;
 			const reversed = (i: number) => i - (i % length) + length - 1 - (i % length);
 			const factor = this.#ring.plaintextOf(part, reversed);
@@ -212,7 +213,7 @@ export class MatrixOwner {
 	}
 }
 
-/** What is behind a mask: signed. */
+/** Removes the masks and returns the signed products. */
 export function unmasked(products: BigUint64Array, masks: BigUint64Array): Float64Array {
 	return Float64Array.from(products, (value, row) =>
 		Number(BigInt.asIntN(PLAIN_BITS, value - (masks[row] as bigint))),

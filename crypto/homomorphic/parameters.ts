@@ -1,22 +1,22 @@
 /** Homomorphic encryption parameters for each security level. */
 import { AlthingError } from "../error.ts";
 
-/** Bits of work that the best known classical attack takes. */
+/** The security level against the best known classical attack. */
 export type SecurityBits = 128 | 192 | 256;
 
 export interface Parameters {
 	readonly securityBits: SecurityBits;
-	/** Of the ring's polynomials: a power of two. */
+	/** The polynomial degree, a power of two. */
 	readonly degree: number;
-	/** Of the primes that make up the coefficient modulus; the last one serves keys alone. */
+	/** The bit sizes of the coefficient modulus primes. The last is used only for keys. */
 	readonly primeBits: readonly number[];
-	/** What encrypted numbers are modulo of. */
+	/** The plaintext modulus. */
 	readonly plainModulus: bigint;
 }
 
 /**
- * Most bits of the coefficient modulus by degree: Albrecht et al., Homomorphic Encryption Security Standard, 2018,
- * table 1, for ternary secrets.
+ * The maximum coefficient modulus size by degree, for ternary secrets (Albrecht et al., Homomorphic
+ * Encryption Security Standard, 2018, table 1).
  */
 const MAX_MODULUS_BITS: Readonly<Record<SecurityBits, Readonly<Record<number, number>>>> = {
 	128: { 1024: 27, 2048: 54, 4096: 109, 8192: 218, 16384: 438, 32768: 881 },

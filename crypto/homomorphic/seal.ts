@@ -7,7 +7,7 @@ import { equalBytes } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
 import { type Parameters, requireSecure } from "./parameters.ts";
 
-/** Memory of a thread for the library, one context and its keys. */
+/** The memory that a thread needs for SEAL, one context and its keys. */
 export const LIBRARY_BYTES = 150 * 2 ** 20;
 
 export interface Opened {
@@ -47,7 +47,7 @@ async function create(parameters: Parameters): Promise<Opened> {
 	});
 }
 
-/** Of the ciphertexts' modulus: those of a context without the one for keys. */
+/** Returns the primes of the ciphertext modulus, excluding the special prime for keys. */
 export function primesOf({ context }: Opened): readonly bigint[] {
 	const data = context.firstContextData();
 	const parameters = data.parms();
@@ -62,16 +62,17 @@ export function primesOf({ context }: Opened): readonly bigint[] {
 	return primes;
 }
 
-/** What the library writes before each thing that it saves: its version, and that nothing is compressed. */
+/** The start of every serialized SEAL object: magic number, version, and no compression. */
 const SAVED_PLAINLY = Uint8Array.of(0x5e, 0xa1, 16, 4, 1, 0);
-/** In a saved ciphertext: where its numbers are saved, behind which is the seed of those that are left out. */
+/** The offset of the coefficient array in a serialized ciphertext. A seed may follow the array. */
 const NUMBERS_AT = 89;
-/** Bytes before the first of them. */
+/** The offset of the first coefficient. */
 export const CIPHERTEXT_HEADER = NUMBERS_AT + 24;
 
 /**
- * Loads what somebody else saved. Compressed it is refused: the library would expand a short one until memory ends.
- * @param what for people
+ * Loads an untrusted serialized object. Compressed input is rejected, because a short one could expand until
+ * memory runs out.
+ * @param what names the object in error messages
  * @throws AlthingError `encryption.malformed`
  */
 export function loadReceived(
@@ -99,9 +100,9 @@ export function loadReceived(
 }
 
 /**
- * A ciphertext that somebody else saved, as it is sent: of two polynomials, not transformed.
- * @param primes of its modulus
- * @throws AlthingError `encryption.malformed` for other parameters, other sizes and anything that is no ciphertext
+ * Parses an untrusted ciphertext, which must have two polynomials and not be in NTT form.
+ * @param primes the expected number of primes in its modulus
+ * @throws AlthingError `encryption.malformed` if it is invalid, or has the wrong size or parameters
  */
 export function readCiphertext(opened: Opened, bytes: Uint8Array, primes: number): Ciphertext {
 	const ciphertext = new opened.seal.Ciphertext();
@@ -119,9 +120,9 @@ export function readCiphertext(opened: Opened, bytes: Uint8Array, primes: number
 }
 
 /**
- * SEAL throws exceptions of WebAssembly, which no other thread could be told.
- * @param what for people
- * @throws AlthingError of the code
+ * Converts SEAL's WebAssembly exceptions, which cannot cross threads, to AlthingErrors.
+ * @param what names the input in error messages
+ * @throws AlthingError with the given code
  */
 export function refusable<Result>(what: string, code: string, compute: () => Result): Result {
 	try {

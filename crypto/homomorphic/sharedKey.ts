@@ -37,40 +37,40 @@ import { CommonFactor, MAX_ERROR, proofBytes, type SampleSecrets } from "./commo
 import type { SecurityBits } from "./parameters.ts";
 import { decodeResidues, encodeResidues, modulusAt } from "./residues.ts";
 
-/** Organizations that may have a part of one key. */
+/** The maximum number of parties that share one key. */
 export const MAX_KEY_PARTS = 128;
 const FLOOD_BITS = 121;
 /** Bounds the noise of an opened sum: every party's flooding, and one bit for the rest. */
 const NOISE_BITS = FLOOD_BITS + Math.log2(MAX_KEY_PARTS) + 1;
 
-/** What all organizations have alike before they make a key: new for each. */
+/** The public parameters that all parties agree on before key generation. They must be fresh for each key. */
 export interface KeyContext {
 	readonly securityBits: SecurityBits;
 	/** 32 bytes. */
 	readonly common: Uint8Array;
 }
 
-/** What is sent, and the proof that it was made as it should be. */
+/** A message with its proof of well-formedness. */
 export interface Proven {
 	readonly content: Uint8Array;
 	readonly proof: Uint8Array;
 }
 
-/** Of a ciphertext with its proof. */
+/** Returns the size of a ciphertext with its proof. */
 export function provenBytes(securityBits: SecurityBits): number {
 	return ciphertextBytes(securityBits) + proofBytes(coefficientCount(securityBits));
 }
 
-/** One organization's part of the key. It lives in this object alone. */
+/** One party's share of the secret key. It exists only in this object. */
 export class KeyPart {
 	readonly #ring: CoefficientRing;
 	readonly #evaluator: Evaluator;
-	/** Times -1. */
+	/** The negated secret. */
 	readonly #secret: Plaintext;
-	/** For {@link PublicKeyOfAll}, and for nobody before everybody has chosen its own. */
+	/** The input to {@link PublicKeyOfAll}. Reveal it only after every party has chosen its own. */
 	readonly publicPart: Proven;
 
-	/** @param place of this organization among all */
+	/** @param place this party's index */
 	static async create({ securityBits, common }: KeyContext, place: number): Promise<KeyPart> {
 		return new KeyPart(await CoefficientRing.open(securityBits), common, place);
 	}
@@ -90,8 +90,9 @@ export class KeyPart {
 	}
 
 	/**
-	 * This organization's part of the decryption of a sum: all parts together open it, so it is for whom the sum is for.
-	 * @param sum of {@link PublicKeyOfAll.sum}, which checks what it adds up
+	 * Returns this party's decryption share of a sum. All shares together decrypt it, so send it only to the
+	 * sum's recipients.
+	 * @param sum from {@link PublicKeyOfAll.sum}, which verifies its inputs
 	 */
 	decryptPart(sum: Uint8Array): Uint8Array {
 		const product = this.#ring.read(sum);
@@ -102,7 +103,7 @@ export class KeyPart {
 		return bytesOf(part);
 	}
 
-	/** Erases the part. */
+	/** Erases the key share. */
 	free(): void {
 		this.#secret.setZero();
 		this.#secret.delete();
@@ -110,7 +111,7 @@ export class KeyPart {
 	}
 }
 
-/** What everybody encrypts with. */
+/** The collective public key. */
 export class PublicKeyOfAll {
 	readonly #ring: CoefficientRing;
 	readonly #evaluator: Evaluator;
@@ -119,8 +120,8 @@ export class PublicKeyOfAll {
 	readonly #key: Ciphertext;
 
 	/**
-	 * @param parts of all organizations, by place
-	 * @param place of this organization
+	 * @param parts every party's public part, by index
+	 * @param place this party's index
 	 * @throws AlthingError `encryption.malformed`, `encryption.unproven`, see {@link readFrom}
 	 */
 	static async create(
@@ -146,7 +147,7 @@ export class PublicKeyOfAll {
 		this.#key = ring.ciphertextOf(sum, this.#a.polynomial);
 	}
 
-	/** How many numbers a ciphertext has. */
+	/** The number of values in a ciphertext. */
 	get length(): number {
 		return this.#ring.degree;
 	}
@@ -173,8 +174,8 @@ export class PublicKeyOfAll {
 	}
 
 	/**
-	 * Twice the sum of what was encrypted, since proofs hold for twice of it.
-	 * @param ciphertexts one of each organization, by place
+	 * Verifies and sums the ciphertexts, then doubles the sum because the proofs cover only doubled samples.
+	 * @param ciphertexts one per party, by index
 	 * @throws AlthingError `encryption.malformed`, `encryption.unproven`, see {@link readFrom}
 	 */
 	sum(ciphertexts: readonly Proven[]): Uint8Array {
@@ -186,9 +187,9 @@ export class PublicKeyOfAll {
 				readFrom(place, () => {
 					const one = this.#ring.read(content);
 					try {
-						// As the library understood it: its format has several ways to say the same.
+						// Check the polynomial as SEAL parsed it, because its format allows several encodings.
 						const [, sample] = this.#ring.polynomialsOf(one);
-						// Before it is added: the library throws where one cancels others, and would not say whose it is.
+						// Check before adding: SEAL throws if ciphertexts cancel, without identifying the sender.
 						if (place !== this.#place) this.#a.check(sample, proof, contextOf("numbers", place));
 						this.#evaluator.addInplace(sum, one);
 					} finally {
@@ -210,11 +211,11 @@ export class PublicKeyOfAll {
 }
 
 /**
- * The sums of the encrypted residues, each modulo its modulus.
- * @param sum of {@link PublicKeyOfAll.sum}
- * @param parts everybody's, by place, of {@link KeyPart.decryptPart}
- * @throws AlthingError `encryption.malformed`, see {@link readFrom}; `encryption.noise_exhausted` where a part is missing or
- *   of another key or sum
+ * Decrypts the sums of the residues, each modulo its modulus.
+ * @param sum from {@link PublicKeyOfAll.sum}
+ * @param parts every party's {@link KeyPart.decryptPart}, by index
+ * @throws AlthingError `encryption.malformed`, see {@link readFrom}; `encryption.noise_exhausted` if a share
+ *   is missing or belongs to another key or sum
  */
 export async function openSum(
 	securityBits: SecurityBits,
@@ -254,8 +255,8 @@ function sumOf<Part>(
 }
 
 /**
- * Names who sent what cannot be read.
- * @throws AlthingError whose facts have it in `places`
+ * Attributes a parsing or verification error to the party at `place`.
+ * @throws AlthingError with that index in `facts.places`
  */
 export function readFrom<Result>(place: number, read: () => Result): Result {
 	try {
@@ -267,7 +268,9 @@ export function readFrom<Result>(place: number, read: () => Result): Result {
 	}
 }
 
-/** The common polynomial, which is new for each key, is in every proof by itself. */
+/**
+ * The session needs no mention here: every proof hashes the common polynomial, which is fresh for each key.
+ */
 function contextOf(what: "key" | "numbers", place: number): Uint8Array {
 	return new TextEncoder().encode(`${what} ${place}`);
 }
@@ -289,7 +292,10 @@ function ternaryOf({ degree }: CoefficientRing): Int32Array {
 	return values;
 }
 
-/** As the library has them in its own encryptions: differences of sums of 21 bits, with a standard deviation of 3.24. */
+/**
+ * Samples errors as SEAL does: a centered binomial distribution over 21 bit pairs, with standard deviation
+ * 3.24.
+ */
 function errorsOf({ degree }: CoefficientRing): Int32Array {
 	const bits = new Uint32Array(randomBytes(8 * degree).buffer as ArrayBuffer);
 	const unused = 32 - MAX_ERROR;

@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import { AlthingError } from "../error.ts";
 
-/** The part used here of what the runtime has and @types/node does not declare. */
+/** The subset of the WebAssembly API used here, which @types/node does not declare. */
 declare const WebAssembly: {
 	readonly Module: new (bytes: Uint8Array) => object;
 	readonly Instance: new (module: object) => { readonly exports: unknown };
@@ -37,7 +37,7 @@ const modules = new Map<string, object>();
 const passed = new WeakSet<WasmKernel>();
 
 /**
- * The exports of a new instance. The first one of a kernel in a thread follows its self-test.
+ * Instantiates a kernel. On first use in a thread, it runs the kernel's self-test.
  * @throws AlthingError `crypto.self_test_failed`, `crypto.unsupported_processor`
  */
 export function wasmInstance<Exports>(kernel: WasmKernel): Exports {
@@ -78,7 +78,7 @@ export function passesSelfTest(kernel: WasmKernel): boolean {
 	try {
 		if (selfTestAnswer(untestedInstance(kernel.bytes), kernel.selfTest) === kernel.answer) passed.add(kernel);
 	} catch (error) {
-		// A trap is a wrong answer. A lack of memory is none, and must not be reported as one.
+		// A trap counts as a wrong answer. Running out of memory does not, and must not be reported as one.
 		if (!(error instanceof Error && error.name === "RuntimeError")) throw error;
 	}
 	return passed.has(kernel);

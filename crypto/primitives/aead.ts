@@ -5,7 +5,7 @@ import { cipherKey } from "./cipherKey.ts";
 
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
-/** What sealing adds to a plaintext. */
+/** The ciphertext expansion in bytes. */
 export const AEAD_TAG_BYTES = 16;
 
 /**
@@ -62,7 +62,10 @@ export function open(
 	return plaintext;
 }
 
-/** Public bytes in Node's shared buffer: a hash that is handed to native code would be given one of its own. */
+/**
+ * Copies public bytes into Node's buffer pool, which avoids allocating a buffer when a short array is passed
+ * to native code.
+ */
 function pooled(bytes: Uint8Array): Uint8Array {
 	return Buffer.from(bytes);
 }

@@ -8,8 +8,8 @@ import { hasCode } from "../error.ts";
 import { AEAD_TAG_BYTES, open, seal } from "./aead.ts";
 
 /**
- * {@link seal} of each row, under its own key and with its own associated data.
- * @param keys undefined for a row that is to be zeros
+ * Applies {@link seal} to each row, with its own key and associated data.
+ * @param keys undefined for a row that should be all zeros
  * @throws AlthingError `crypto.bad_key` | `crypto.bad_length`
  */
 export function sealEach(
@@ -27,8 +27,8 @@ export function sealEach(
 }
 
 /**
- * {@link open} of each row, under its own key and with its own associated data.
- * @returns undefined for what is not authentic, or has no key
+ * Applies {@link open} to each row, with its own key and associated data.
+ * @returns undefined for a row that fails authentication or has no key
  * @throws AlthingError `crypto.bad_key` | `crypto.bad_length`
  */
 export function openEach(

@@ -2,7 +2,7 @@
 import { createSecretKey, type KeyObject } from "node:crypto";
 import { AlthingError } from "../error.ts";
 
-/** Handed to native code itself, each key would be given a buffer of its own. */
+/** A reusable buffer. Passing each key directly to native code would allocate one per key. */
 const passed = new Uint8Array(32);
 
 /** An AES-256 key of 32 bytes. @throws AlthingError `crypto.bad_key` */

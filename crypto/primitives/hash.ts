@@ -3,13 +3,13 @@ import { createHash, hash } from "node:crypto";
 import { type ByteParts, partsOf } from "../encoding/byteParts.ts";
 import { AlthingError } from "../error.ts";
 
-/** From here on bytes are neither joined to be hashed, nor hashed again where their hash is remembered. */
+/** Inputs of at least this size are hashed without concatenation, and their hashes can be cached. */
 export const LARGE_BYTES = 2 ** 16;
 const remembered = new WeakMap<ByteParts, Uint8Array>();
 
 /**
- * Remembers what bytes hash to, so that {@link sha256} need not go through large ones again.
- * @param bytes that nobody changes from now on
+ * Caches the hash of large input for {@link sha256}.
+ * @param bytes must not be modified afterward
  */
 export function rememberHash(bytes: Uint8Array, sha256: Uint8Array): void {
 	if (bytes.length >= LARGE_BYTES) remembered.set(bytes, sha256);
@@ -19,7 +19,7 @@ export function rememberedHash(bytes: Uint8Array): Uint8Array | undefined {
 	return remembered.get(bytes);
 }
 
-/** SHA-256 of bytes that nobody changes, in parts or not: of large ones it is worked out once. */
+/** Returns the SHA-256 of immutable bytes, and caches it for large input. */
 export function hashOf(bytes: ByteParts): Uint8Array {
 	const known = remembered.get(bytes);
 	if (known !== undefined) return known;
@@ -44,10 +44,10 @@ export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
 }
 
 const room = new Uint8Array(512);
-/** The beginnings of `room`, by their length: making a view takes as long as hashing it. */
+/** Cached prefixes of `room`, by length. Creating a view costs as much as hashing it. */
 const rooms = new Array<Uint8Array | undefined>(room.length + 1).fill(undefined);
 
-/** Where bytes are laid out to be hashed at once. They may be secret: the caller overwrites them. */
+/** Returns scratch space for hash input. The caller must wipe it, since it may hold secrets. */
 function roomFor(size: number): Uint8Array {
 	if (size > room.length) return Buffer.allocUnsafe(size);
 	rooms[size] ??= room.subarray(0, size);
@@ -100,7 +100,7 @@ export function hashFields(domain: string, ...fields: (Uint8Array | string | num
 	return digested;
 }
 
-/** The same without laying out megabytes. */
+/** Like {@link hashFields}, but streams large fields instead of copying them. */
 function hashLargeFields(domain: string, fields: readonly (Uint8Array | string | number)[]): Uint8Array {
 	const hashing = createHash("sha256").update(domainField(domain));
 	for (const field of fields) {
@@ -115,7 +115,7 @@ function hashLargeFields(domain: string, fields: readonly (Uint8Array | string |
 	return new Uint8Array(hashing.digest());
 }
 
-/** @returns the position behind it */
+/** Writes a field and returns the next offset. */
 function writeField(to: Uint8Array, at: number, field: Uint8Array | string | number): number {
 	if (typeof field === "string") {
 		const size = sizeOf(field);
@@ -139,7 +139,7 @@ const INTEGER_BYTES = 8;
 const domainFields = new Map<string, Uint8Array>();
 const KNOWN_DOMAINS = 256;
 
-/** How {@link hashFields} begins; not to be changed. */
+/** Returns the cached encoding of a domain, which must not be modified. */
 function domainField(domain: string): Uint8Array {
 	const known = domainFields.get(domain);
 	if (known !== undefined) return known;
@@ -156,7 +156,7 @@ function sizeOf(field: Uint8Array | string | number): number {
 	return typeof field === "number" ? INTEGER_BYTES : field.length;
 }
 
-/** @returns the position behind it */
+/** Writes a type and length prefix, and returns the next offset. */
 function writePrefix(to: Uint8Array, at: number, type: number, length: number): number {
 	to[at] = type;
 	// Lengths are below 2^32 in memory; the upper half of the eight bytes stays zero.
@@ -173,7 +173,7 @@ function writeInteger(to: Uint8Array, at: number, value: number): number {
 	return writeWord(to, at + 4, value);
 }
 
-/** The low 32 bits, big-endian. @returns the position behind them */
+/** Writes the low 32 bits, big-endian, and returns the next offset. */
 function writeWord(to: Uint8Array, at: number, word: number): number {
 	to[at] = word >>> 24;
 	to[at + 1] = word >>> 16;

@@ -101,7 +101,7 @@ export function peerIdFromPublicKey(raw: Uint8Array): PeerId {
 
 /** True for the canonical text of an Ed25519 peer id. */
 export function isPeerId(text: string): boolean {
-	// Only sound ones have a key there.
+	// Only valid peer ids are cached.
 	return verifyingKeys.has(text) || soundKeyIn(text) !== undefined;
 }
 
@@ -139,15 +139,18 @@ function isSignature(peer: PeerId, message: Uint8Array, digest: string, signatur
 	return true;
 }
 
-/** Sound signatures seen lately, by digest and signer: a ballot comes alone, then in certificates, again and again. */
+/**
+ * Recently verified signatures, by digest and signer. The same vote arrives alone and then in many
+ * certificates.
+ */
 const verifiedSignatures = new Map<string, Map<PeerId, Uint8Array>>();
 let rememberedSignatures = 0;
 const REMEMBERED_SIGNATURES = 16_384;
 
-/** How many signatures were to be verified in this process, and how many had not been seen before. */
+/** Counts this process's verification requests, and those that missed the cache. */
 export const verification = { asked: 0, computed: 0 };
 
-/** The verdict under a raw key of 32 bytes, computed anew: for the self-test, which must not find it remembered. */
+/** Verifies under a raw 32-byte key, bypassing the cache. Used by the self-test. */
 export function satisfiesSignatureRule(
 	publicKey: Uint8Array,
 	message: Uint8Array,

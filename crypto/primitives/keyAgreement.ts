@@ -117,7 +117,7 @@ export function deriveKey(
 	return new Uint8Array(hkdfSync("sha256", createSecretKey(secret), salt, info, lengthBytes));
 }
 
-/** Parsed keys, of which a session agrees on a secret with each neighbour's more than once. */
+/** Parsed public keys. A session runs several key agreements with each neighbor's key. */
 const publicKeyObjects = new Map<string, KeyObject>();
 const CACHED_KEYS = 4096;
 /** Parsed secrets, kept as long as their arrays. The digest detects an array that has been overwritten since. */

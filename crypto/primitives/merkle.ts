@@ -15,8 +15,8 @@ export interface MerkleTree {
 	/** 32 bytes; SHA-256 of nothing for no leaves. */
 	readonly root: Uint8Array;
 	/**
-	 * Sibling hashes from the leaf to the root, 32 bytes each, one behind the other.
-	 * @param room where they are written, if it is given: the result is its beginning
+	 * Returns the inclusion proof: concatenated 32-byte sibling hashes from leaf to root.
+	 * @param room an optional output buffer; the result is a prefix of it
 	 * @throws RangeError
 	 */
 	proof(index: number, room?: Uint8Array): Uint8Array;
@@ -135,7 +135,10 @@ export function verifyLeafHash(
 	return equalBytes(hash, root);
 }
 
-/** For each hash of a proof, whether it is the left one of its pair; undefined for a proof of another place's length. */
+/**
+ * Returns whether each hash of a proof is a left sibling, or undefined if the proof's length does not fit the
+ * index.
+ */
 function sidesOf(index: number, size: number, proof: Uint8Array): boolean[] | undefined {
 	if (!Number.isSafeInteger(index) || !Number.isSafeInteger(size) || index < 0 || index >= size)
 		return undefined;

@@ -13,7 +13,7 @@ import { open, seal } from "./aead.ts";
 import { sha256 } from "./hash.ts";
 import { randomBytes } from "./random.ts";
 
-/** What deriving the key costs whoever holds the file. */
+/** The Argon2id cost parameters. */
 export interface PassphraseCost {
 	readonly memoryKiB: number;
 	readonly passes: number;
@@ -26,7 +26,7 @@ export const PASSPHRASE_COST: PassphraseCost = { memoryKiB: 64 * 1024, passes: 3
 /** Fast and weak: for tests, which must pass it by name. */
 export const WEAK_PASSPHRASE_COST_FOR_TESTS: PassphraseCost = { memoryKiB: 256, passes: 1, lanes: 1 };
 
-/** Above these a header is an attempt to exhaust the machine, not a keystore. */
+/** A header that exceeds these limits is treated as a resource exhaustion attack. */
 const MAX_COST: PassphraseCost = { memoryKiB: 1024 * 1024, passes: 16, lanes: 16 };
 
 const MAGIC = new TextEncoder().encode("ALTHSEAL");
@@ -38,8 +38,8 @@ const TAG_BYTES = 16;
 const CHECKSUM_BYTES = 8;
 
 /**
- * Seals `plaintext` under a passphrase with fresh salt and nonce.
- * @param passphrase not empty; text is NFC-normalized UTF-8, so keyboards do not matter
+ * Encrypts `plaintext` under a passphrase, with a fresh salt and nonce.
+ * @param passphrase not empty; text is NFC-normalized and encoded as UTF-8
  * @throws AlthingError `keystore.empty_passphrase` | `keystore.bad_cost`
  */
 export async function sealWithPassphrase(
@@ -67,10 +67,9 @@ export async function sealWithPassphrase(
 }
 
 /**
- * Opens what {@link sealWithPassphrase} made.
- * @throws AlthingError `keystore.wrong_passphrase`; `keystore.corrupt` for a damaged or
- *   foreign file, or a header that asks for absurd amounts of memory or time;
- *   `keystore.empty_passphrase`
+ * Decrypts the output of {@link sealWithPassphrase}.
+ * @throws AlthingError `keystore.wrong_passphrase`; `keystore.corrupt` for a damaged or foreign file, or
+ *   excessive cost parameters; `keystore.empty_passphrase`
  */
 export async function openWithPassphrase(
 	passphrase: string | Uint8Array,
@@ -102,7 +101,10 @@ export async function openWithPassphrase(
 	}
 }
 
-/** The cost that sealed bytes state in their header, which only opening them authenticates. Throws `keystore.corrupt`. */
+/**
+ * Reads the cost parameters from the header. They are not authenticated until decryption.
+ * @throws AlthingError `keystore.corrupt`
+ */
 export function costOf(sealed: Uint8Array): PassphraseCost {
 	if (sealed.length < HEADER_BYTES) throw corrupt("it is too short");
 	const view = new DataView(sealed.buffer, sealed.byteOffset);

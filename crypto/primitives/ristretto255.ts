@@ -20,7 +20,7 @@ export const ELEMENT_BYTES = 32;
 export const SCALAR_BYTES = 32;
 /** The order of the group. */
 export const ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
-/** The neutral element. */
+/** The identity element. */
 export const IDENTITY: Element = new Uint8Array(ELEMENT_BYTES);
 /** The element that {@link multiplyBase} multiplies. */
 export const GENERATOR: Element = sodium.crypto_scalarmult_ristretto255_base(
@@ -28,7 +28,7 @@ export const GENERATOR: Element = sodium.crypto_scalarmult_ristretto255_base(
 );
 const ZERO: Scalar = new Uint8Array(SCALAR_BYTES);
 
-/** Uniform, not zero, from the system's generator. */
+/** Returns a uniform nonzero scalar from the system CSPRNG. */
 export function randomScalar(): Scalar {
 	return sodium.crypto_core_ristretto255_scalar_random();
 }
@@ -48,12 +48,12 @@ export function isScalar(bytes: Uint8Array): boolean {
 	return sodium.memcmp(reduced, bytes);
 }
 
-/** A scalar that nobody can choose: uniform but for 2^-128, from a domain and fields. */
+/** Hashes a domain and fields to a scalar, within statistical distance 2^-128 of uniform. */
 export function hashToScalar(domain: string, ...fields: (Uint8Array | string | number)[]): Scalar {
 	return sodium.crypto_core_ristretto255_scalar_reduce(wideHash(domain, fields));
 }
 
-/** What is left of a number below 2^512, little-endian, modulo l. */
+/** Reduces a little-endian integer below 2^512 modulo l. */
 export function reducedScalar(number: Uint8Array): Scalar {
 	const wide = new Uint8Array(64);
 	wide.set(number);
@@ -80,26 +80,29 @@ export function invertScalar(a: Scalar): Scalar {
 	return sodium.crypto_core_ristretto255_scalar_invert(a);
 }
 
-/** True for the canonical encoding of an element other than the neutral one: what a peer's must always be. */
+/**
+ * Whether the bytes canonically encode a non-identity element. Every element from a peer must pass this
+ * check.
+ */
 export function isElement(bytes: Uint8Array): boolean {
 	return (
 		bytes.length === ELEMENT_BYTES && !isZero(bytes) && sodium.crypto_core_ristretto255_is_valid_point(bytes)
 	);
 }
 
-/** An element whose logarithm nobody knows, from a domain and fields (RFC 9496, section 4.3.4). */
+/** Hashes a domain and fields to an element with unknown discrete logarithm (RFC 9496, section 4.3.4). */
 export function hashToElement(domain: string, ...fields: (Uint8Array | string | number)[]): Element {
 	return sodium.crypto_core_ristretto255_from_hash(wideHash(domain, fields));
 }
 
-/** The generator, so many times. */
+/** Multiplies the generator by a scalar. */
 export function multiplyBase(scalar: Scalar): Element {
 	return isZero(scalar) ? IDENTITY : sodium.crypto_scalarmult_ristretto255_base(scalar);
 }
 
 /**
- * An element, so many times.
- * @throws AlthingError `crypto.bad_value` for bytes that are no element
+ * Multiplies an element by a scalar.
+ * @throws AlthingError `crypto.bad_value` for an invalid element
  */
 export function multiply(scalar: Scalar, element: Element): Element {
 	if (isZero(element)) return IDENTITY;
@@ -109,12 +112,12 @@ export function multiply(scalar: Scalar, element: Element): Element {
 	return isZero(scalar) ? IDENTITY : sodium.crypto_scalarmult_ristretto255(scalar, element);
 }
 
-/** @throws TypeError for bytes that are no element: check with {@link isElement} first */
+/** @throws TypeError for an invalid element; check with {@link isElement} first */
 export function addElements(a: Element, b: Element): Element {
 	return sodium.crypto_core_ristretto255_add(a, b);
 }
 
-/** @throws TypeError for bytes that are no element */
+/** @throws TypeError for an invalid element */
 export function subtractElements(a: Element, b: Element): Element {
 	return sodium.crypto_core_ristretto255_sub(a, b);
 }

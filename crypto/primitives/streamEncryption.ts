@@ -12,7 +12,10 @@ import { AEAD_TAG_BYTES, open, seal } from "./aead.ts";
 const CHUNK_BYTES = 2 ** 20;
 const NO_DATA = new Uint8Array();
 
-/** @param key 32 bytes that seal nothing else */
+/**
+ * Encrypts a stream.
+ * @param key 32 bytes, used for nothing else
+ */
 export async function* sealStream(
 	key: Uint8Array,
 	plaintext: AsyncIterable<Uint8Array>,
@@ -22,8 +25,8 @@ export async function* sealStream(
 }
 
 /**
- * What {@link sealStream} sealed, each chunk after its tag was checked. Only when the stream ends without an error is
- * it whole: write it aside until then.
+ * Decrypts the output of {@link sealStream}, yielding each chunk after authenticating it. The plaintext is
+ * complete only if the stream ends without an error, so stage it until then.
  * @throws AlthingError `crypto.not_authentic`
  */
 export async function* openStream(
@@ -46,7 +49,7 @@ async function* chunksOf(data: AsyncIterable<Uint8Array>, size: number): AsyncGe
 	let chunk = new Uint8Array(size);
 	for await (const piece of data) {
 		for (let at = 0; at < piece.length; ) {
-			// A full one goes out when more follows: only then is it known not to be the last.
+			// Emit a full chunk only when more data follows, because only then is it known not to be the last.
 			if (used === size) {
 				yield { chunk, number, isLast: false };
 				[chunk, used, number] = [new Uint8Array(size), 0, number + 1];

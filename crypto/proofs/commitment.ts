@@ -13,23 +13,27 @@ import {
 import { BLINDING_BASE, leftBases } from "./generators.ts";
 
 /**
- * @param value from 0
- * @param blinding fresh and uniform; whoever has it and the value can show what was committed to
+ * Commits to one value.
+ * @param value non-negative
+ * @param blinding fresh and uniform; together with the value, it opens the commitment
  */
 export function commit(value: bigint, blinding: Scalar): Element {
 	return addElements(multiplyBase(scalarOf(value)), multiply(blinding, BLINDING_BASE));
 }
 
 const PART_BITS = 32n;
-/** The blinding base 2^32 times, 2^64 times, ...: with parts of a blinding all scalars of a sum are short. */
+/**
+ * The blinding base times 1, 2^32, 2^64, ... Splitting the blinding factor keeps all scalars of the sum
+ * short.
+ */
 const blindingParts = Array.from(
 	{ length: 8 },
 	(_, i) => decodeAddend(multiply(scalarOf(1n << (PART_BITS * BigInt(i))), BLINDING_BASE)) as Addend,
 );
 
 /**
- * Commits to a vector of values. Time depends on them and on the blinding: for secrets that are used once.
- * @param values from 0; short ones cost least
+ * Commits to a vector. Runs in variable time, so use it only for single-use secrets.
+ * @param values non-negative; short ones are faster
  */
 export function commitVector(values: readonly bigint[], blinding: Scalar): Element {
 	const whole = integerOf(blinding);

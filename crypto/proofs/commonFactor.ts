@@ -12,18 +12,18 @@ import type { Transcript } from "./transcript.ts";
 const WEIGHT_BYTES = 16;
 
 interface Statement {
-	/** Bound to purpose, session and prover; left as it is. */
+	/** Bound to the purpose, session and prover. It is not modified. */
 	readonly transcript: Transcript;
-	/** The generator, `secret` times. */
+	/** The generator times `secret`. */
 	readonly publicKey: Element;
-	/** Elements one behind the other, none neutral; the images are these, `secret` times. */
+	/** Concatenated non-identity elements. The images are these times `secret`. */
 	readonly bases: Uint8Array;
 	readonly images: Uint8Array;
 }
 
 /**
- * @returns as many bytes as a proof of equal logarithms has
- * @throws AlthingError `crypto.bad_value` for bases that are no elements
+ * Returns a proof of the same size as a single DLEQ proof.
+ * @throws AlthingError `crypto.bad_value` for an invalid base
  */
 export function proveCommonFactor(statement: Statement & { readonly secret: Scalar }): Uint8Array {
 	const { secret, bases } = statement;
@@ -32,7 +32,7 @@ export function proveCommonFactor(statement: Statement & { readonly secret: Scal
 	return proveEqualLogarithms({ transcript, secret, bases: [GENERATOR, base ?? new Uint8Array(32)] });
 }
 
-/** @returns false, too, for bytes that are no proof, and for neutral elements among bases or images; never throws */
+/** Verifies a proof. Returns false for malformed input and identity elements, and never throws. */
 export function verifyCommonFactor(statement: Statement & { readonly proof: Uint8Array }): boolean {
 	const { publicKey, bases, images, proof } = statement;
 	if (bases.length !== images.length || bases.length % ELEMENT_BYTES !== 0) return false;
@@ -44,7 +44,7 @@ export function verifyCommonFactor(statement: Statement & { readonly proof: Uint
 	return verifyEqualLogarithms({ transcript, ...parts, proof });
 }
 
-/** Weights that nobody could choose before all elements were fixed. */
+/** Derives the batching weights from the full statement. */
 function bound({ transcript: given, publicKey, bases, images }: Statement): {
 	readonly transcript: Transcript;
 	readonly weights: readonly bigint[];
@@ -62,7 +62,7 @@ function bound({ transcript: given, publicKey, bases, images }: Statement): {
 	return { transcript, weights };
 }
 
-/** @returns undefined where one is no element, or neutral */
+/** Returns undefined if any element is invalid or the identity. */
 function weightedSum(weights: readonly bigint[], elements: Uint8Array): Element | undefined {
 	const addends = weights.map((_, i) => {
 		const element = elements.subarray(i * ELEMENT_BYTES, (i + 1) * ELEMENT_BYTES);

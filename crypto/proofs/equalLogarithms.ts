@@ -10,10 +10,11 @@ import type { Transcript } from "./transcript.ts";
 export const EQUAL_LOGARITHMS_PROOF_BYTES = 2 * SCALAR_BYTES;
 
 /**
- * @param transcript bound to purpose, session and prover; left as it is
- * @param bases elements, none neutral, usually the generator first; the images are these, `secret` times
+ * Proves that each image is its base times `secret`.
+ * @param transcript bound to the purpose, session and prover; not modified
+ * @param bases non-identity elements, usually starting with the generator
  * @returns {@link EQUAL_LOGARITHMS_PROOF_BYTES} bytes
- * @throws AlthingError `crypto.bad_value` for elements or scalars that are none, and for a secret of zero
+ * @throws AlthingError `crypto.bad_value` for invalid elements or scalars, or a zero secret
  */
 export function proveEqualLogarithms(statement: {
 	readonly transcript: Transcript;
@@ -25,7 +26,7 @@ export function proveEqualLogarithms(statement: {
 	return proveLinearRelation(transcript, equations(bases, images), [secret]);
 }
 
-/** @returns false, too, for bytes that are no proof, and for neutral elements; never throws */
+/** Verifies a proof. Returns false for malformed input and identity elements, and never throws. */
 export function verifyEqualLogarithms(statement: {
 	readonly transcript: Transcript;
 	readonly bases: readonly Element[];

@@ -6,9 +6,9 @@ import { type Addend, decodeAddend } from "../primitives/curve/elementSums.ts";
 import { FixedBases } from "../primitives/curve/fixedBases.ts";
 import { type Element, GENERATOR, hashToElement } from "../primitives/ristretto255.ts";
 
-/** A value in a commitment counts this. */
+/** The generator for a commitment's value. */
 const VALUE_BASE: Element = GENERATOR;
-/** What hides a value in its commitment counts this. */
+/** The generator for a commitment's blinding factor. */
 export const BLINDING_BASE: Element = hashToElement("althing/proofs/generator/1", "blinding");
 
 export const VALUE_ADDEND = decodeAddend(VALUE_BASE) as Addend;
@@ -18,16 +18,13 @@ const left: Addend[] = [];
 const right: Addend[] = [];
 const ofPositions = new Map<number, FixedBases>();
 
-/** What the left values of the first positions count; the same for any number of them. */
+/** Returns the first `count` generators for left values. */
 export function leftBases(count: number): readonly Addend[] {
 	extend(count);
 	return left.slice(0, count);
 }
 
-/**
- * The bases of a proof with so many positions: those of values and of blindings, then of the left values, then of the
- * right ones.
- */
+/** Returns the generators of a proof with this many positions, in the order value, blinding, left, right. */
 export function proofBases(positions: number): FixedBases {
 	let bases = ofPositions.get(positions);
 	if (bases === undefined) {

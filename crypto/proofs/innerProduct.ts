@@ -13,7 +13,7 @@ import type { Transcript } from "./transcript.ts";
 export interface InnerProductProof {
 	/** Two elements for each halving. */
 	readonly halvings: readonly (readonly [Element, Element])[];
-	/** What is left of the vectors: {@link REMAINING_VALUES} each. */
+	/** The folded vectors, with {@link REMAINING_VALUES} entries each. */
 	readonly left: readonly bigint[];
 	readonly right: readonly bigint[];
 }
@@ -25,19 +25,19 @@ export const REMAINING_VALUES = 4;
 export interface Vectors {
 	readonly left: readonly bigint[];
 	readonly right: readonly bigint[];
-	/** Values of the right count their base so many times. */
+	/** The factor that scales each right generator. */
 	readonly rightScales: readonly bigint[];
-	/** The inner product counts the base of values so many times. */
+	/** The factor that scales the value generator for the inner product. */
 	readonly productScale: bigint;
 }
 
-/** @param transcript has absorbed all that the vectors are committed to in; it goes on */
+/** @param transcript must have absorbed the commitments to the vectors; it is advanced */
 export function proveInnerProduct(transcript: Transcript, vectors: Vectors): InnerProductProof {
 	const { productScale } = vectors;
 	const size = vectors.left.length;
 	const bases = proofBases(size);
 	let { left, right } = vectors;
-	// Halved bases are sums of the original ones: these are the factors of each.
+	// Folded generators are linear combinations of the originals, with these coefficients.
 	const leftFactors = new Array<bigint>(size).fill(1n);
 	const rightFactors = [...vectors.rightScales];
 	const halvings: [Element, Element][] = [];
@@ -45,7 +45,7 @@ export function proveInnerProduct(transcript: Transcript, vectors: Vectors): Inn
 		const half = left.length / 2;
 		const [leftLow, leftHigh] = [left.slice(0, half), left.slice(half)];
 		const [rightLow, rightHigh] = [right.slice(0, half), right.slice(half)];
-		/** What one half of the left and the other half of the right count, with the bases of the opposite halves. */
+		/** Commits to a cross term: one half of each vector, with the generators of the opposite halves. */
 		const crossed = (ofLeft: readonly bigint[], ofRight: readonly bigint[], isLow: boolean) => {
 			const scalars = new Array<bigint>(2 + 2 * size).fill(0n);
 			scalars[0] = (innerProduct(ofLeft, ofRight) * productScale) % ORDER;
@@ -74,12 +74,15 @@ export function proveInnerProduct(transcript: Transcript, vectors: Vectors): Inn
 	return { halvings, left, right };
 }
 
-/** What a verifier multiplies the bases and the proof's elements by: their sum is the committed one. */
+/**
+ * The verifier's scalars for the generators and the proof's elements. The weighted sum must equal the
+ * commitment.
+ */
 export interface Weights {
 	readonly left: readonly bigint[];
 	/** Before the scales of the right bases. */
 	readonly right: readonly bigint[];
-	/** Of each halving's elements. */
+	/** The scalars for each round's two elements. */
 	readonly halvings: readonly (readonly [bigint, bigint])[];
 }
 

@@ -22,17 +22,18 @@ import {
 } from "../primitives/ristretto255.ts";
 import type { Transcript } from "./transcript.ts";
 
-/** `image` is the sum of the terms: each a base, so many times as one of the secrets says. */
+/** States that `image` is the sum of the terms, each of which is a base times one of the secrets. */
 export interface Equation {
 	readonly image: Element;
 	readonly terms: readonly { readonly secret: number; readonly base: Element }[];
 }
 
 /**
- * @param transcript bound to purpose, session and prover; left as it is
- * @param secrets canonical scalars that satisfy the equations
- * @returns 32 bytes, and 32 for each secret
- * @throws AlthingError `crypto.bad_value` for elements or scalars that are none
+ * Proves knowledge of secrets that satisfy the equations.
+ * @param transcript bound to the purpose, session and prover; not modified
+ * @param secrets canonical scalars
+ * @returns 32 bytes, plus 32 per secret
+ * @throws AlthingError `crypto.bad_value` for invalid elements or scalars
  */
 export function proveLinearRelation(
 	transcript: Transcript,
@@ -59,8 +60,8 @@ export function proveLinearRelation(
 }
 
 /**
- * @param secrets how many scalars the equations speak of
- * @returns false, too, for bytes that are no proof, and for elements that are none or neutral; never throws
+ * Verifies a proof. Returns false for malformed input and identity elements, and never throws.
+ * @param secrets the number of secrets in the equations
  */
 export function verifyLinearRelation(
 	transcript: Transcript,
@@ -83,7 +84,7 @@ export function verifyLinearRelation(
 	return equalBytes(expected, challenge);
 }
 
-/** Neutral elements are refused: to them every equation holds. */
+/** Rejects identity elements, which would make an equation trivial. */
 function isStatement(equations: readonly Equation[], secrets: number): boolean {
 	return (
 		equations.length > 0 &&
@@ -96,7 +97,7 @@ function isStatement(equations: readonly Equation[], secrets: number): boolean {
 	);
 }
 
-/** The whole statement is part of the challenge: else an image could be chosen to fit a proof. */
+/** The challenge covers the whole statement. Otherwise, a prover could choose an image to fit a proof. */
 function absorbed(transcript: Transcript, equations: readonly Equation[]): Transcript {
 	const own = transcript.fork().absorb("linear relation", equations.length);
 	for (const { image, terms } of equations)

@@ -18,41 +18,41 @@ import { expandedScalars, innerProduct, inverses, reduced } from "./scalars.ts";
 import type { Transcript } from "./transcript.ts";
 import type { Verification } from "./verification.ts";
 
-/** Values below the group's order. */
+/** The witness. All values are below the group order. */
 export interface Secrets {
-	/** As many as there are positions, a power of two. */
+	/** One value per position. The length is a power of two. */
 	readonly left: readonly bigint[];
 	readonly right: readonly bigint[];
-	/** Of the commitments that the relation speaks of. */
+	/** The openings of the commitments in the relation. */
 	readonly committed: readonly Opening[];
-	/** Of the joined commitment, if there is one. */
+	/** The opening of the joined commitment, if any. */
 	readonly joined?: { readonly values: readonly bigint[]; readonly blinding: bigint } | undefined;
 }
 
-/** What a commitment hides. */
+/** The opening of a commitment. */
 interface Opening {
 	readonly value: bigint;
 	readonly blinding: bigint;
 }
 
-/** A commitment to left values, as a sum: of their bases, and of elements, each so many times. */
+/** A commitment to left values, expressed as a linear combination of their generators and other elements. */
 export interface JoinedCommitment {
 	readonly values: readonly bigint[];
 	readonly elements: readonly (readonly [factor: bigint, element: Element])[];
 }
 
 export interface Statement {
-	/** Bound to purpose, session and prover, and to all commitments; left as it is. */
+	/** Bound to the purpose, session, prover and all commitments. It is not modified. */
 	readonly transcript: Transcript;
 	/**
-	 * What is proven: written once the secret values are committed to, with challenges drawn from the transcript.
-	 * @param factor the left values of the first positions are what the joined commitment holds, this many times, beside
-	 *   what the prover put there
+	 * Builds the relation after the witness is committed, drawing challenges from the transcript.
+	 * @param factor the first left values are the prover's own plus `factor` times the joined commitment's
+	 *   values
 	 */
 	readonly relation: (transcript: Transcript, factor: bigint) => Relation;
 }
 
-/** A proof begins with so many elements and so many scalars. */
+/** The numbers of elements and scalars at the start of a proof. */
 const ELEMENTS = 4;
 const OPENED = 3;
 /** Positions of the smallest proof. */
@@ -64,7 +64,7 @@ export function quadraticProofBytes(positions: number): number {
 	return (OPENED + 2 * REMAINING_VALUES) * SCALAR_BYTES + (ELEMENTS + 2 * halvings) * ELEMENT_BYTES;
 }
 
-/** Positions of a proof that has to have so many. */
+/** Returns the number of positions needed for this many values. */
 export function positionsFor(values: number): number {
 	return 2 ** Math.ceil(Math.log2(Math.max(MIN_POSITIONS, values)));
 }
@@ -116,7 +116,7 @@ export function proveQuadratic({ transcript, relation }: Statement, secrets: Sec
 	);
 }
 
-/** What hides the vectors, and blinds commitments to them and to the powers of their product. */
+/** Draws the masking vectors and the blinding factors. */
 function randomnessFor(own: Transcript, { left, right, committed }: Secrets) {
 	const size = left.length;
 	const secrets = [...left, ...right, ...committed.map(({ blinding }) => blinding)];
@@ -133,8 +133,9 @@ function randomnessFor(own: Transcript, { left, right, committed }: Secrets) {
 }
 
 /**
- * Vectors a + r / p and p b + l, whose product is what the equations say, and {@link shift}.
- * @throws AlthingError `crypto.bad_value` if it is not
+ * Returns the vectors a + r / p and p b + l, whose inner product equals the relation's right-hand side plus
+ * {@link shift}.
+ * @throws AlthingError `crypto.bad_value` if it does not
  */
 function shiftedVectors(
 	{ left, right, joined, committed }: Secrets,
@@ -159,7 +160,7 @@ function shiftedVectors(
 	return shifted;
 }
 
-/** What the product of the shifted vectors has beside the equations. */
+/** Returns the constant that shifting adds to the inner product. */
 function shift(ofLeft: readonly bigint[], ofRight: readonly bigint[], scales: readonly bigint[]): bigint {
 	return innerProduct(
 		ofLeft.map((weight, i) => (weight * (scales[i] as bigint)) % ORDER),
@@ -168,8 +169,8 @@ function shift(ofLeft: readonly bigint[], ofRight: readonly bigint[], scales: re
 }
 
 /**
- * Adds a proof to those that are verified at once.
- * @param commitments that the relation speaks of, in its order
+ * Adds a proof to a batch verification.
+ * @param commitments the relation's commitments, in order
  */
 export function verifyQuadratic(
 	verification: Verification,
@@ -204,7 +205,7 @@ export function verifyQuadratic(
 	const halvings = Array.from({ length: halves.length / 2 }, (_, i) => halves.slice(2 * i, 2 * i + 2));
 	const weights = innerProductWeights(own, { halvings: halvings as [Element, Element][], left, right });
 
-	// The opened product is what the equations say.
+	// Check that the opened product satisfies the relation.
 	verification.begin();
 	verification.addBases(product - constant - shift(ofLeft, ofRight, scales), productBlinding);
 	for (const [i, commitment] of commitments.entries())
@@ -212,7 +213,7 @@ export function verifyQuadratic(
 	verification.add(-x, first);
 	verification.add(-x * x, second);
 
-	// It is the product of the vectors that are committed to.
+	// Check that it is the inner product of the committed vectors.
 	verification.begin();
 	verification.add(1n, values);
 	verification.add(x, masks);

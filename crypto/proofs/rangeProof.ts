@@ -13,14 +13,14 @@ import type { Transcript } from "./transcript.ts";
 import { Verification } from "./verification.ts";
 
 interface RangeStatement {
-	/** Bound to purpose, session and prover; left as it is. */
+	/** Bound to the purpose, session and prover. It is not modified. */
 	readonly transcript: Transcript;
-	/** The values are from 0 and below 2^bits; at most 128. */
+	/** The values are in [0, 2^bits). At most 128. */
 	readonly bits: number;
 }
 
 /**
- * @param openings what the commitments hide (commitment.ts), in their order
+ * @param openings the openings of the commitments (commitment.ts), in order
  * @returns {@link rangeProofBytes} bytes
  * @throws AlthingError `crypto.bad_value` for a value out of range
  */
@@ -45,7 +45,7 @@ export function proveRange(
 	return proveQuadratic(quadraticStatement(statement, positions), { left, right, committed });
 }
 
-/** @returns false, too, for bytes that are no proof or no commitments; never throws */
+/** Verifies a range proof. Returns false for malformed input, and never throws. */
 export function verifyRange(
 	statement: RangeStatement & { readonly commitments: readonly Element[]; readonly proof: Uint8Array },
 ): boolean {

@@ -29,13 +29,13 @@ export class Relation {
 		this.committed = new Array<bigint>(commitments).fill(0n);
 	}
 
-	/** The weight of the next equation: what is added to the sums is this many times its coefficient. */
+	/** Starts a new equation, and returns the weight by which its coefficients must be multiplied. */
 	equation(): bigint {
 		this.#power = (this.#power * this.#challenge) % ORDER;
 		return this.#power;
 	}
 
-	/** The value at a position of the left is 0 or 1, and the right holds it less 1. */
+	/** Constrains the left value at a position to 0 or 1, and the right value to the left minus 1. */
 	requireBit(position: number): void {
 		this.products[position]! += this.equation();
 		const weight = this.equation();
@@ -44,7 +44,7 @@ export class Relation {
 		this.constant += weight;
 	}
 
-	/** The sums are complete: positions whose product is in no equation have the product zero. */
+	/** Finalizes the relation. Any product that appears in no equation is constrained to zero. */
 	complete(): void {
 		for (const [i, weight] of this.products.entries()) if (weight === 0n) this.products[i] = this.equation();
 		for (const weights of [this.products, this.left, this.right, this.committed])

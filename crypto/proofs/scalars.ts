@@ -5,7 +5,7 @@
 import { integerOf } from "../encoding/littleEndian.ts";
 import { hashToScalar, invertScalar, ORDER, scalarOf } from "../primitives/ristretto255.ts";
 
-/** From 0 and below the order. */
+/** Reduces a value to [0, l). */
 export function reduced(value: bigint): bigint {
 	const rest = value % ORDER;
 	return rest < 0n ? rest + ORDER : rest;
@@ -16,7 +16,10 @@ export function inverse(value: bigint): bigint {
 	return integerOf(invertScalar(scalarOf(value)));
 }
 
-/** One inversion for all. @throws AlthingError `crypto.bad_value` if one is zero */
+/**
+ * Inverts all values with a single inversion.
+ * @throws AlthingError `crypto.bad_value` if any is zero
+ */
 export function inverses(values: readonly bigint[]): bigint[] {
 	const products: bigint[] = [];
 	let product = 1n;
@@ -39,7 +42,7 @@ export function innerProduct(a: readonly bigint[], b: readonly bigint[]): bigint
 	return sum % ORDER;
 }
 
-/** Secret scalars that follow from a secret seed. */
+/** Expands a secret seed into scalars. */
 export function expandedScalars(seed: Uint8Array, count: number): bigint[] {
 	return Array.from({ length: count }, (_, i) => integerOf(hashToScalar("althing/proofs/expand/1", seed, i)));
 }

@@ -29,27 +29,32 @@ import type { Transcript } from "./transcript.ts";
 import type { Verification } from "./verification.ts";
 
 export interface ShortVectorStatement {
-	/** Bound to purpose, session and prover; left as it is. */
+	/** Bound to the purpose, session and prover. It is not modified. */
 	readonly transcript: Transcript;
-	/** Values count modulo 2^modulusBits; up to 32. */
+	/** Values are taken modulo 2^modulusBits. At most 32. */
 	readonly modulusBits: number;
-	/** What the squares add up to at most; below 2^58. */
+	/** The bound on the sum of squares, below 2^58. */
 	readonly limit: bigint;
 	readonly commitment: JoinedCommitment;
 }
 
-/** Values of a vector. */
+/** The length of the vector. */
 const SHORT_VECTOR_VALUES = 16;
-/** Sums of small values that are opened. */
+/** The number of subset sums that are opened. */
 const SUMS = 112;
 const SUM_BYTES = 15;
-/** What hides a sum is below 2^119, which leaves room for the sum; this is added so that none is negative. */
+/**
+ * Each sum's mask is below 2^119, which leaves room for the sum. The offset keeps the result non-negative.
+ */
 const HIDING_BITS = 119;
 const OFFSET = 2n ** 64n;
 const POSITIONS = 256;
 const LIMIT_BITS = 58;
 
-/** Where the secret values are, behind the committed ones: residues, multiples, what is left to the limit, what hides sums. */
+/**
+ * The witness layout after the committed values: residues, multiples, the bits of the slack to the limit, and
+ * the masks.
+ */
 const RESIDUES = SHORT_VECTOR_VALUES;
 const MULTIPLES = RESIDUES + SHORT_VECTOR_VALUES;
 const REST = MULTIPLES + SHORT_VECTOR_VALUES;
@@ -108,7 +113,7 @@ export function proveShortVector(
 	return new Uint8Array(Buffer.concat([sums, proof]));
 }
 
-/** Adds a proof to those that are verified at once. */
+/** Adds a proof to a batch verification. */
 export function verifyShortVector(
 	verification: Verification,
 	statement: ShortVectorStatement,
@@ -124,7 +129,7 @@ export function verifyShortVector(
 	verifyQuadratic(verification, quadratic, POSITIONS, rest, [], statement.commitment);
 }
 
-/** @param open the opened sums, for the choices that say which small values each is of: one bit for each of them */
+/** @param open returns the opened sums, given each sum's subset as a bit mask */
 function quadraticStatement(
 	{ transcript, modulusBits, limit, commitment }: ShortVectorStatement,
 	open: (choices: readonly number[]) => Uint8Array,
@@ -145,7 +150,7 @@ function quadraticStatement(
 			const { left, right, products } = relation;
 			const modulus = 1n << BigInt(modulusBits);
 			for (let i = 0; i < SHORT_VECTOR_VALUES; i++) {
-				// The committed value, which counts `factor` times, is the residue and so many times the modulus.
+				// The committed value, scaled by `factor`, equals the residue plus a multiple of the modulus.
 				const value = relation.equation();
 				left[i]! += value;
 				left[RESIDUES + i]! -= value * factor;

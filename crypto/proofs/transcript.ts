@@ -11,28 +11,31 @@ export type Field = Uint8Array | string | number;
 export class Transcript {
 	#state: Uint8Array;
 
-	/** @param domain what the proof is for, one for each use in the product */
+	/** @param domain a domain separation label, unique to each use */
 	constructor(domain: string) {
 		this.#state = hashFields("althing/transcript/1", domain);
 	}
 
 	/**
-	 * Absorb the session and who proves before the first proof: those that verify it must do the same.
-	 * @returns itself
+	 * Absorbs fields and returns this transcript. Prover and verifier must both absorb the session and the
+	 * prover's identity before the first proof.
 	 */
 	absorb(...fields: Field[]): this {
 		this.#state = hashFields("althing/transcript/absorb/1", this.#state, ...fields);
 		return this;
 	}
 
-	/** A copy that goes on alone. Proofs work on one, so that a transcript serves the prover and every verifier. */
+	/**
+	 * Returns an independent copy. Proofs work on a fork, so one transcript can serve the prover and every
+	 * verifier.
+	 */
 	fork(): Transcript {
 		const copy = new Transcript("");
 		copy.#state = this.#state;
 		return copy;
 	}
 
-	/** A scalar that nobody could choose before everything above was fixed. The next one differs. */
+	/** Returns a challenge derived from everything absorbed so far, and advances the transcript. */
 	challenge(): Scalar {
 		const scalar = hashToScalar("althing/transcript/challenge/1", this.#state);
 		this.absorb("challenge");
@@ -40,8 +43,8 @@ export class Transcript {
 	}
 
 	/**
-	 * A secret scalar for a prover. It depends on the secrets and the transcript beside the system's generator, so that a
-	 * generator that repeats itself, as in a machine restored from a snapshot, gives no secret away.
+	 * Returns a hedged nonce, derived from fresh randomness, the secrets and the transcript. A repeating
+	 * generator, as in a machine restored from a snapshot, therefore leaks no secret.
 	 */
 	nonce(...secrets: Uint8Array[]): Scalar {
 		const fresh = randomBytes(32);

@@ -17,19 +17,19 @@ export class Verification {
 	readonly #right: bigint[] = [];
 	#value = 0n;
 	#blinding = 0n;
-	/** Of other elements, by their bytes: several proofs may speak of the same ones. */
+	/** The scalars of all other elements, keyed by encoding, since several proofs may use the same element. */
 	readonly #others = new Map<string, { readonly addend: Addend; scalar: bigint }>();
 	#isFalse = false;
 	#weight = 0n;
 
-	/** Begins a sum that has to be neutral by itself. */
+	/** Starts a new sum that must equal the identity on its own. */
 	begin(): void {
 		const random = new Uint8Array(32);
 		random.set(randomBytes(16));
 		this.#weight = integerOf(random) + 1n;
 	}
 
-	/** Bytes that are no element, and neutral ones, make the whole false. */
+	/** Adds a term. An invalid element or the identity fails the whole batch. */
 	add(scalar: bigint, element: Element): void {
 		const key = toHex(element);
 		const known = this.#others.get(key);
@@ -57,12 +57,12 @@ export class Verification {
 		this.#blinding += blinding * this.#weight;
 	}
 
-	/** A proof is malformed. */
+	/** Fails the batch because a proof is malformed. */
 	fail(): void {
 		this.#isFalse = true;
 	}
 
-	/** Whether all sums are neutral. */
+	/** Whether all sums equal the identity. */
 	holds(): boolean {
 		if (this.#isFalse) return false;
 		const shared = [this.#value, this.#blinding, ...this.#left, ...this.#right].map(reduced);

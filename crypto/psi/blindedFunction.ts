@@ -13,22 +13,22 @@ import { HASH_BYTES } from "./keyHash.ts";
 import { BLIND_BYTES, POINT_BYTES } from "./x25519Points.ts";
 
 export interface Blind {
-	/** What points are multiplied by. */
+	/** The blinding scalar. */
 	readonly blind: Uint8Array;
-	/** What takes that off again. */
+	/** Its inverse. */
 	readonly unblind: Uint8Array;
 }
 
-/** From the system's generator. */
+/** Draws a blind from the system CSPRNG. */
 export function drawBlind(): Blind {
 	return blindFrom(randomBytes(BLIND_BYTES));
 }
 
-/** @param seed 32 random bytes, of which nobody else knows anything */
+/** @param seed 32 secret random bytes */
 export function blindFrom(seed: Uint8Array): Blind {
 	for (let attempt = 0; ; attempt++) {
 		const blind = hashFields("althing/psi-blind/1", seed, attempt);
-		// As X25519 takes it: a multiple of 8 that leaves nothing of a point's small part.
+		// Clamp as X25519 does. A multiple of 8 clears any small-order component.
 		blind[0] = (blind[0] as number) & 248;
 		blind[31] = ((blind[31] as number) & 127) | 64;
 		const inverse = invertScalar(reducedScalar(blind));
@@ -38,12 +38,12 @@ export function blindFrom(seed: Uint8Array): Blind {
 	}
 }
 
-/** Of the points, which is that of ristretto255. */
+/** The order of the prime subgroup, which equals that of ristretto255. */
 const ORDER_BYTES = encodedInteger(ORDER);
 
 /**
- * The number below 2^255 that is the same modulo the points' order, and that X25519 takes as it is.
- * @returns undefined for about every second scalar, which has none
+ * Returns a congruent scalar below 2^255 that X25519's clamping leaves unchanged, or undefined for the
+ * roughly half of all scalars that have none.
  */
 function clampedForm(scalar: Scalar): Uint8Array | undefined {
 	// The order is 5 modulo 8, and 5 * 5 is 1.
@@ -58,7 +58,10 @@ function clampedForm(scalar: Scalar): Uint8Array | undefined {
 	return (form[31] as number) >> 6 === 1 ? form : undefined;
 }
 
-/** What the function makes of each input. @param points of the inputs, multiplied by the secret alone */
+/**
+ * Returns the OPRF output for each input.
+ * @param points the inputs' unblinded points, multiplied by the key
+ */
 export function valuesOf(hashes: Uint8Array, points: Uint8Array): Uint8Array {
 	const values = new Uint8Array((hashes.length / HASH_BYTES) * VALUE_BYTES);
 	for (let i = 0; i * HASH_BYTES < hashes.length; i++) {

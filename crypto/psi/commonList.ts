@@ -8,7 +8,7 @@ import { encrypted, VALUE_BYTES } from "./keyedValues.ts";
 
 const KEY_BYTES = 32;
 
-/** @param names of the common keys, {@link VALUE_BYTES} each, in an order that tells nothing */
+/** @param names the names in the intersection, {@link VALUE_BYTES} each, in an order that reveals nothing */
 export function commonList(names: Uint8Array): Uint8Array {
 	const key = randomBytes(KEY_BYTES);
 	const tags = tagsUnder(key, names);
@@ -23,12 +23,12 @@ export function isCommonList({ length }: Uint8Array): boolean {
 	return length >= KEY_BYTES && (length - KEY_BYTES) % TAG_BYTES === 0;
 }
 
-/** Keys on a list. */
+/** Returns the number of keys on a list. */
 export function countIn({ length }: Uint8Array): number {
 	return (length - KEY_BYTES) / TAG_BYTES;
 }
 
-/** Tags of own names beside those on the list: for `commonTags`. */
+/** Returns the tags of this party's names and the list's tags, for `commonTags`. */
 export function tagsFor(
 	list: Uint8Array,
 	names: Uint8Array,

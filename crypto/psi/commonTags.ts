@@ -2,7 +2,7 @@
 
 /** Among 20 million keys on each side, a false match has probability below 2^-46: a ristretto255 tag has 95 free bits. */
 export const TAG_BYTES = 12;
-/** Of the table's places. */
+/** The table's maximum load factor. */
 const MAX_FILLED = 0.5;
 const EMPTY = 0xffffffff;
 
@@ -15,10 +15,11 @@ export function tagsOf(points: Uint8Array, pointBytes: number): Uint8Array {
 }
 
 /**
- * @param own {@link TAG_BYTES} each, as nobody could choose them: a table of chosen ones takes time without end
- * @param others any, as another organization sent them
- * @returns places in `own`, in the order of their tags, which is the same for whoever has the lists the other way round;
- *   one for each tag
+ * Finds the tags that appear in both lists.
+ * @param own {@link TAG_BYTES} each. They must be pseudorandom, because chosen tags could flood the hash
+ *   table.
+ * @param others untrusted tags from the other party
+ * @returns one index into `own` per match, sorted by tag, so that both parties get the same order
  */
 export function commonTags(own: Uint8Array, others: Uint8Array): Int32Array {
 	const count = own.length / TAG_BYTES;

@@ -1,7 +1,10 @@
 /** Validation of the point encodings that another party sends. */
 import { AlthingError } from "../error.ts";
 
-/** Below the prime, 2^255 - 19, as the one encoding of a point is: curves would take others, too. */
+/**
+ * Whether a point's encoding is canonical, that is, below 2^255 - 19. The curve code would also accept
+ * others.
+ */
 export function isCanonical(words: DataView, at: number): boolean {
 	const top = words.getUint32(at + 28, true);
 	if (top !== 0x7fffffff) return top < 0x7fffffff;

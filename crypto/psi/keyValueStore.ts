@@ -12,17 +12,17 @@ import { AlthingError } from "../error.ts";
 import { randomBytes } from "../primitives/random.ts";
 import { encrypted, VALUE_BYTES, wordsOf } from "./keyedValues.ts";
 
-/** Before the table: which places a name stands for. */
+/** A table starts with the seed that maps names to cells. */
 const SEED_BYTES = 32;
 const BAND = 128;
 const SPARE = 0.25;
-/** Of a value, and of a band. */
+/** The number of 32-bit words in a value, and in a band. */
 const WORDS = 4;
-/** Names whose places are drawn at a time. */
+/** The number of names whose bands are derived per batch. */
 const BLOCK = 2 ** 16;
 const MAX_SEEDS = 4;
 
-/** Bytes of the table for so many names. */
+/** Returns the size in bytes of a table for this many names. */
 export function tableBytes(names: number): number {
 	return SEED_BYTES + (Math.ceil(names * (1 + SPARE)) + BAND) * VALUE_BYTES;
 }
@@ -33,14 +33,15 @@ export function namesIn(sizeBytes: number): number {
 }
 
 /**
- * @param names {@link VALUE_BYTES} each, no two alike
- * @param values as many, random for whoever does not have the names
- * @throws AlthingError `psi.no_table` for names that are alike
+ * Encodes names and values as a table.
+ * @param names distinct, {@link VALUE_BYTES} each
+ * @param values one per name; they must look random to anyone without the names
+ * @throws AlthingError `psi.no_table` for duplicate names
  */
 export function encodeTable(names: Uint8Array, values: Uint8Array): Uint8Array {
 	const count = names.length / VALUE_BYTES;
 	for (let attempt = 0; attempt < MAX_SEEDS; attempt++) {
-		// Places that no name decides stay random.
+		// Unconstrained cells stay random.
 		const table = randomBytes(tableBytes(count));
 		const rows = placesOf(table, names);
 		const solved = solve(rows, wordsOf(values), (table.length - SEED_BYTES) / VALUE_BYTES);
@@ -52,8 +53,8 @@ export function encodeTable(names: Uint8Array, values: Uint8Array): Uint8Array {
 }
 
 /**
- * @returns the value of each name
- * @throws AlthingError `psi.bad_table` for bytes that are none
+ * Looks up the value of each name.
+ * @throws AlthingError `psi.bad_table` for a malformed table
  */
 export function valuesIn(table: Uint8Array, names: Uint8Array): Uint8Array {
 	const places = (table.length - SEED_BYTES) / VALUE_BYTES;
@@ -72,9 +73,9 @@ export function valuesIn(table: Uint8Array, names: Uint8Array): Uint8Array {
 }
 
 interface Rows {
-	/** First place of each name's band. */
+	/** The first cell of each name's band. */
 	readonly starts: Uint32Array;
-	/** {@link WORDS} for each name: which places of the band. */
+	/** {@link WORDS} words per name: a bit mask of the cells in its band. */
 	readonly bands: Int32Array;
 }
 
@@ -86,7 +87,7 @@ function placesOf(table: Uint8Array, names: Uint8Array): Rows {
 		const name = names.subarray(i * VALUE_BYTES, (i + 1) * VALUE_BYTES);
 		blocks.set(name, 2 * i * VALUE_BYTES);
 		blocks.set(name, (2 * i + 1) * VALUE_BYTES);
-		// Another name, as far as the cipher is concerned.
+		// Flip a bit to get a second cipher input.
 		blocks[(2 * i + 1) * VALUE_BYTES] = (name[0] as number) ^ 1;
 	}
 	const drawn = wordsOf(encrypted(table.subarray(0, SEED_BYTES), blocks));
@@ -99,7 +100,7 @@ function placesOf(table: Uint8Array, names: Uint8Array): Rows {
 	return { starts, bands };
 }
 
-/** Adds the places of a band to a value. */
+/** XORs the selected cells of a band into a value. */
 function addPlaces(
 	table: Int32Array,
 	start: number,
@@ -127,17 +128,20 @@ function addPlaces(
 	values[value + 3] = (values[value + 3] as number) ^ d;
 }
 
-/** An equation for each place that has one: this place, and later ones within its band, add up to the value. */
+/** The system in echelon form. A pivot cell and the selected later cells of its band XOR to the value. */
 interface Equations {
 	/** {@link WORDS} for each place; all zero where it has no equation. */
 	readonly bands: Int32Array;
 	readonly values: Int32Array;
 }
 
-/** Elimination along the bands, row by row in the order of their starts. @returns undefined where rows are dependent */
+/**
+ * Runs banded Gaussian elimination, in order of the bands' starts.
+ * @returns undefined if the rows are linearly dependent
+ */
 function solve({ starts, bands }: Rows, values: Int32Array, places: number): Equations | undefined {
 	const equations = { bands: new Int32Array(places * WORDS), values: new Int32Array(places * WORDS) };
-	// Place and name in one number: sorting numbers takes a fraction of what comparing rows does.
+	// Pack start and row into one number, because sorting numbers is much faster than comparing rows.
 	const order = Float64Array.from(starts, (start, i) => start * 2 ** 26 + i).sort();
 	for (const one of order) {
 		const row = one % 2 ** 26;
@@ -147,7 +151,10 @@ function solve({ starts, bands }: Rows, values: Int32Array, places: number): Equ
 	return equations;
 }
 
-/** Subtracts equations from a row until it begins at a place that has none. @returns false where nothing is left of it */
+/**
+ * Reduces a row until it starts at a cell without a pivot, and stores it.
+ * @returns false if the row reduces to zero
+ */
 function insert(
 	equations: Equations,
 	start: number,
@@ -204,7 +211,7 @@ function insert(
 	}
 }
 
-/** From the last place to the first, so that all later ones of an equation are there. */
+/** Solves by back substitution, from the last cell to the first. */
 function fillIn(table: Int32Array, { bands, values }: Equations): void {
 	for (let at = table.length - WORDS; at >= 0; at -= WORDS) {
 		if (bands[at] === 0) continue;

@@ -6,7 +6,7 @@ import { createCipheriv } from "node:crypto";
 import { AlthingError } from "../error.ts";
 import { HASH_BYTES } from "./keyHash.ts";
 
-/** Of a value, and of what stands for a key of the data: the first half of its hash. */
+/** The size of a value, and of a name: the first half of a match key's hash. */
 export const VALUE_BYTES = 16;
 
 /** @param hashes of keys, 32 bytes each @returns {@link VALUE_BYTES} of each */
@@ -18,11 +18,11 @@ export function namesOf(hashes: Uint8Array): Uint8Array {
 }
 
 /**
- * The exclusive or of what each secret makes of a name. Where every two of several parties share a secret, and each
- * sums over those that it has, the sums of all for one name are zero together, and random for whoever lacks a secret.
+ * Returns the XOR of the PRF outputs under all secrets. If every pair of parties shares a secret, the
+ * parties' results for one name XOR to zero, and look random to anyone who lacks a secret.
  * @param secrets 32 bytes each
  * @param names {@link VALUE_BYTES} each
- * @returns a value for each name
+ * @returns one value per name
  */
 export function keyedSums(secrets: readonly Uint8Array[], names: Uint8Array): Uint8Array {
 	const sums = new Uint8Array(names.length);
@@ -39,13 +39,16 @@ export function addTo(sums: Uint8Array, summands: Uint8Array): void {
 	for (let i = 0; i < to.length; i++) to[i] = (to[i] as number) ^ (from[i] as number);
 }
 
-/** Blocks, each for itself. @param secret 32 bytes */
+/**
+ * Encrypts each block independently with AES-256.
+ * @param secret 32 bytes
+ */
 export function encrypted(secret: Uint8Array, blocks: Uint8Array): Uint8Array {
 	const cipher = createCipheriv("aes-256-ecb", secret, null).setAutoPadding(false);
 	return cipher.update(blocks);
 }
 
-/** On the same bytes, where they lie so that words can be read from them; on a copy otherwise. */
+/** Views bytes as 32-bit words, copying only if they are unaligned. */
 export function wordsOf(bytes: Uint8Array): Int32Array {
 	const { buffer, byteOffset, length } = bytes.byteOffset % 4 === 0 ? bytes : bytes.slice();
 	return new Int32Array(buffer, byteOffset, length / 4);

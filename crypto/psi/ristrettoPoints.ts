@@ -20,16 +20,16 @@ import { HASH_BYTES } from "./keyHash.ts";
 const curve = openCurve25519();
 const HALF = invertScalar(scalarOf(2));
 
-/** What keys are multiplied by, and what it makes of the generator. @param blind random bytes of one exchange alone */
+/**
+ * Derives the secret scalar and its public key.
+ * @param blind random bytes, used for one exchange only
+ */
 export function secretOf(blind: Uint8Array): { readonly secret: Scalar; readonly key: Uint8Array } {
 	const secret = hashToScalar("althing/psi-secret/1", blind);
 	return { secret, key: multiplyBase(secret) };
 }
 
-/**
- * @param hashes of keys, {@link HASH_BYTES} each
- * @returns an element for each, in their order; nobody knows their logarithms
- */
+/** Maps key hashes of {@link HASH_BYTES} each to elements with unknown discrete logarithms. */
 export function elementsOfHashes(hashes: Uint8Array): Uint8Array {
 	const wide = new Uint8Array(2 * hashes.length);
 	for (let at = 0; at < hashes.length; at += HASH_BYTES)
@@ -38,15 +38,15 @@ export function elementsOfHashes(hashes: Uint8Array): Uint8Array {
 }
 
 /**
- * Each element, so many times.
- * @throws AlthingError `psi.bad_point` for the neutral element, and bytes that are none in their one encoding
+ * Multiplies each element by the secret.
+ * @throws AlthingError `psi.bad_point` for the identity, and for invalid or non-canonical encodings
  */
 export function multiplyElements(secret: Scalar, elements: Uint8Array): Uint8Array {
 	if (elements.length % ELEMENT_BYTES !== 0) throw badPoint();
 	const words = new DataView(elements.buffer, elements.byteOffset, elements.length);
 	for (let at = 0; at < elements.length; at += ELEMENT_BYTES)
 		if (!isCanonical(words, at) || (words.getUint8(at) & 1) === 1) throw badPoint();
-	// An even number that has the same product: twice the half.
+	// The ladder needs an even scalar, so use twice (secret / 2 mod l).
 	const half = multiplyScalars(secret, HALF);
 	const even = half.map((byte, i) => (byte << 1) | ((half[i - 1] ?? 0) >> 7));
 	const products = curve.multiplyElements(even, elements);

@@ -12,19 +12,19 @@ import { multiplyByPublic, weightsAtZero } from "../sharing/gf256.ts";
 import { encrypted, VALUE_BYTES, wordsOf } from "./keyedValues.ts";
 
 const VALUE_WORDS = VALUE_BYTES / 4;
-/** Most combinations of the fewest holders that are tried for every name. */
+/** The maximum number of holder subsets to try per name. */
 const MAX_TRIED = 2000;
-/** Keys, all holders' together. */
+/** The maximum total number of set keys. */
 const MAX_SETS = 1000;
 
 export interface Threshold {
-	/** At places from 1. */
+	/** The number of holders, indexed from 1. */
 	readonly holders: number;
-	/** Whose shares agree. */
+	/** The number of holders whose shares must agree. */
 	readonly fewest: number;
 }
 
-/** Whether so many holders can be told apart in bearable time, with keys that fit in a message. */
+/** Whether these parameters are feasible in running time, with keys that fit in a message. */
 export function isBearable({ holders, fewest }: Threshold): boolean {
 	return (
 		fewest >= 1 &&
@@ -34,7 +34,9 @@ export function isBearable({ holders, fewest }: Threshold): boolean {
 	);
 }
 
-/** Sets of places that have a key together, each in ascending order; none where one holder is enough. */
+/**
+ * Returns the sets of holder indices that share a key, each ascending. There are none if one holder suffices.
+ */
 export function setsWithKeys({ holders, fewest }: Threshold): readonly (readonly number[])[] {
 	return fewest < 2 ? [] : placesTaken(holders - (fewest - 2), holders);
 }
@@ -68,7 +70,7 @@ export function thresholdShares(
 	return shares;
 }
 
-/** Of the polynomial that is zero at zero, and at every place outside of the set. */
+/** Evaluates the polynomial that vanishes at zero and at every index outside the set. */
 function valueAt(place: number, set: readonly number[], holders: number): number {
 	let value = place;
 	for (let other = 1; other <= holders; other++)
@@ -77,10 +79,10 @@ function valueAt(place: number, set: readonly number[], holders: number): number
 }
 
 /**
- * Which names have the shares of enough holders. With random bytes in place of shares a name passes with a chance of 2^-128
- * for each way to take the holders.
- * @param values by holder, `VALUE_BYTES` for each name
- * @returns places of names, ascending
+ * Finds the names for which enough holders have consistent shares. Random bytes pass with probability 2^-128
+ * per subset of holders.
+ * @param values for each holder, `VALUE_BYTES` per name
+ * @returns ascending name indices
  */
 export function namesOfEnough(values: readonly Uint8Array[], fewest: number): readonly number[] {
 	const words = values.map(wordsOf);
@@ -95,7 +97,7 @@ export function namesOfEnough(values: readonly Uint8Array[], fewest: number): re
 	return [...isFound.keys()].filter((name) => isFound[name] === 1);
 }
 
-/** The first word tells nearly always that it is not. */
+/** Whether the shares interpolate to zero. The first word almost always settles a mismatch. */
 function isZeroAtZero(shares: readonly Int32Array[], weights: readonly number[], at: number): boolean {
 	for (let word = at; word < at + VALUE_WORDS; word++) {
 		let sum = 0;
@@ -112,7 +114,7 @@ function waysToTake(taken: number, all: number): number {
 	return Math.round(ways);
 }
 
-/** Every way to take so many places of 1 to `all`. */
+/** Returns all subsets of size `taken` of the indices 1 to `all`. */
 function placesTaken(taken: number, all: number): readonly (readonly number[])[] {
 	const ways: (readonly number[])[] = [];
 	const extend = (places: readonly number[], next: number): void => {

@@ -11,25 +11,22 @@ import { openCurve25519 } from "../primitives/curve/curve25519.ts";
 import { badPoint, isCanonical } from "./encodings.ts";
 
 export const POINT_BYTES = 32;
-/** Of a secret that points are multiplied by. */
+/** The size of a blinding secret. */
 export const BLIND_BYTES = 32;
 
 const curve = openCurve25519();
 
-/**
- * @param hashes of keys, {@link POINT_BYTES} each
- * @returns a point for each, in their order; nobody knows their logarithms
- */
+/** Maps key hashes of {@link POINT_BYTES} each to points with unknown discrete logarithms. */
 export function pointsOfHashes(hashes: Uint8Array): Uint8Array {
 	return curve.map(hashes);
 }
 
 /**
- * Each point, so many times.
- * @param blind {@link BLIND_BYTES} from the system's generator, of one session alone
+ * Multiplies each point by the blind.
+ * @param blind {@link BLIND_BYTES} from the system CSPRNG, used for one session only
  * @param points {@link POINT_BYTES} each
- * @throws AlthingError `psi.bad_point` for bytes that are no point in their one encoding, and for points of small
- *   order, which tell whoever sent them that the result is none of a key
+ * @throws AlthingError `psi.bad_point` for non-canonical encodings, and for small-order points, whose
+ *   products the sender could recognize
  */
 export function multiplyPoints(blind: Uint8Array, points: Uint8Array): Uint8Array {
 	if (points.length % POINT_BYTES !== 0) throw badPoint();

@@ -32,12 +32,11 @@ export interface Dealt {
 }
 
 /**
- * Deals a secret for each purpose. The same arguments give the same dealing, so that a dealer that was interrupted
- * does not contradict itself.
- * @param seed 32 secret bytes, to be erased when the key is made
- * @param context what the dealing is for: no two polynomials of one seed are the same
- * @param threshold coefficients of each polynomial: values that determine it
- * @param secrets what to deal; fresh ones by default
+ * Deals one secret per purpose. The result is deterministic, so an interrupted dealer does not equivocate.
+ * @param seed 32 secret bytes; erase them once the key is generated
+ * @param context separates the polynomials derived from one seed
+ * @param threshold the number of coefficients per polynomial
+ * @param secrets the secrets to deal; fresh ones by default
  */
 export function deal(request: {
 	readonly seed: Uint8Array;
@@ -68,8 +67,8 @@ export function deal(request: {
 }
 
 /**
- * Whether these are a holder's values of what was committed to. Zero is never one: it would tell everybody that
- * sees its public share what the value is.
+ * Whether a holder's values match the commitments. Zero is rejected, because its public share would reveal
+ * it.
  */
 export function areValuesOf(commitments: Commitments, index: number, values: SecretValues): boolean {
 	try {
@@ -86,7 +85,7 @@ export function areValuesOf(commitments: Commitments, index: number, values: Sec
 	}
 }
 
-/** Whether the commitments are sound elements, and as many as a polynomial of this threshold has coefficients. */
+/** Whether the commitments are valid elements, with exactly `threshold` per purpose. */
 export function areCommitments(commitments: Commitments, threshold: number): boolean {
 	try {
 		return PURPOSES.every(
@@ -98,7 +97,7 @@ export function areCommitments(commitments: Commitments, threshold: number): boo
 	}
 }
 
-/** A holder's values of several dealings as one: their sum, each with its weight where there are any. */
+/** Sums a holder's values from several dealings, with optional weights. */
 export function combineValues(
 	values: readonly SecretValues[],
 	weights?: readonly Scalar[] | undefined,
@@ -113,8 +112,8 @@ export function combineValues(
 }
 
 /**
- * Commitments to the combined polynomial, as {@link combineValues} combines its values. With a hundred holders this
- * takes about a second in all: it pauses after each coefficient, some milliseconds' work.
+ * Combines commitments as {@link combineValues} combines values. With a hundred holders this takes about a
+ * second, so it yields after each coefficient.
  */
 export function* combineCommitments(
 	dealings: readonly Commitments[],

@@ -17,17 +17,17 @@ import { Transcript } from "../proofs/transcript.ts";
 import { type KeyShare, type Keyset, type Purpose, publicShare } from "./keyset.ts";
 import { weightsAt } from "./polynomial.ts";
 
-/** One holder's part. */
+/** One holder's share of the result. */
 export interface ElementShare {
-	/** The holder's, in the keyset. */
+	/** The holder's index in the keyset. */
 	readonly index: number;
-	/** The element, so many times as the holder's share says: 32 bytes. */
+	/** The element times the holder's key share, 32 bytes. */
 	readonly value: Element;
-	/** That it is: 64 bytes. */
+	/** The DLEQ proof, 64 bytes. */
 	readonly proof: Uint8Array;
 }
 
-/** What is multiplied, and what for: a proof holds for one such purpose alone. */
+/** The element to multiply, and the purpose that the proof is bound to. */
 export interface MultiplicationContext {
 	readonly keyset: Keyset;
 	readonly purpose: Exclude<Purpose, "signing">;
@@ -36,7 +36,10 @@ export interface MultiplicationContext {
 	readonly context: Uint8Array;
 }
 
-/** @throws AlthingError `crypto.bad_value` for bytes that are no element, or the neutral one */
+/**
+ * Computes this holder's share, with its proof.
+ * @throws AlthingError `crypto.bad_value` for an invalid element or the identity
+ */
 export function multiplyByShare(what: MultiplicationContext, { index, values }: KeyShare): ElementShare {
 	const secret = values[what.purpose];
 	return {
@@ -50,7 +53,7 @@ export function multiplyByShare(what: MultiplicationContext, { index, values }: 
 	};
 }
 
-/** Whether a holder's part is right; false for anything malformed. */
+/** Verifies a holder's share. Returns false for malformed input. */
 export function isElementShare(what: MultiplicationContext, { index, value, proof }: ElementShare): boolean {
 	const { keyset, purpose, element } = what;
 	if (!Number.isInteger(index) || index < 1 || index > keyset.holders.length) return false;
@@ -63,9 +66,9 @@ export function isElementShare(what: MultiplicationContext, { index, value, proo
 }
 
 /**
- * The element, so many times as the shared secret says.
- * @param shares checked, at least the keyset's threshold
- * @throws AlthingError `crypto.bad_value` when a holder is named twice
+ * Interpolates the element times the shared secret.
+ * @param shares verified, from at least the threshold of holders
+ * @throws AlthingError `crypto.bad_value` for a duplicate holder
  */
 export function combineElementShares(shares: readonly Pick<ElementShare, "index" | "value">[]): Element {
 	const weights = weightsAt(

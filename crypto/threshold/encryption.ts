@@ -31,24 +31,24 @@ import {
 } from "./elementShares.ts";
 import type { KeyShare, Keyset } from "./keyset.ts";
 
-/** What holders need to give a key back. */
+/** The encapsulated key, which the holders need for decryption. */
 export interface Capsule {
-	/** The generator, so many times as a secret of the sealer says: 32 bytes. */
+	/** The generator times the sender's ephemeral secret, 32 bytes. */
 	readonly element: Element;
 	/** The same multiple of a second generator. */
 	readonly second: Element;
-	/** That it is the same, and for this description: 64 bytes. */
+	/** The 64-byte DLEQ proof for both elements, bound to the description. */
 	readonly proof: Uint8Array;
 }
 
 const DOMAIN = "althing/threshold/sealing/1";
-/** Nobody knows its logarithm. */
+/** Its discrete logarithm is unknown. */
 const SECOND_GENERATOR = hashToElement(`${DOMAIN}/second generator`);
 
 /**
- * A fresh AES-256 key, and the capsule from which t holders give it back.
- * @param publicKey of the purpose `sealing`
- * @param description what is sealed, for whom and what for: everything that holders judge by
+ * Generates a fresh AES-256 key, and the capsule from which t holders can recover it.
+ * @param publicKey the key for the purpose `sealing`
+ * @param description the label: everything that holders consider before they agree to decrypt
  */
 export function sealKey(
 	publicKey: Element,
@@ -72,7 +72,7 @@ export function sealKey(
 	return { key, capsule };
 }
 
-/** Whether a capsule was made with this description, for this key. Holders answer for no other. */
+/** Whether a capsule was created for this description and key. Holders answer only if it was. */
 export function isCapsule(publicKey: Element, description: Uint8Array, capsule: Capsule): boolean {
 	return verifyEqualLogarithms({
 		transcript: transcriptOf(publicKey, description),
@@ -83,8 +83,8 @@ export function isCapsule(publicKey: Element, description: Uint8Array, capsule: 
 }
 
 /**
- * A holder's part in opening.
- * @throws AlthingError `threshold.bad_capsule` when the capsule does not belong to the description
+ * Returns a holder's decryption share.
+ * @throws AlthingError `threshold.bad_capsule` if the capsule does not match the description
  */
 export function openingShare(
 	keyset: Keyset,
@@ -101,7 +101,7 @@ export function openingShare(
 	return multiplyByShare(multiplicationOf(keyset, description, capsule), share);
 }
 
-/** Whether a holder's part is right; false for anything malformed. */
+/** Verifies a decryption share. Returns false for malformed input. */
 export function isOpeningShare(
 	keyset: Keyset,
 	description: Uint8Array,
@@ -111,7 +111,10 @@ export function isOpeningShare(
 	return isElementShare(multiplicationOf(keyset, description, capsule), share);
 }
 
-/** The sealed key. @param shares checked, of t different holders or more */
+/**
+ * Recovers the encapsulated key.
+ * @param shares verified, from at least t distinct holders
+ */
 export function openKey(
 	description: Uint8Array,
 	capsule: Capsule,

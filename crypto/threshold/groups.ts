@@ -18,7 +18,7 @@ import {
 	type Scalar,
 } from "../primitives/ristretto255.ts";
 
-/** A decoded element. Its methods take public values alone: their time tells what they are given. */
+/** A decoded element. Its methods run in variable time, so use them only on public values. */
 export interface Point {
 	add(other: Point): Point;
 	double(): Point;
@@ -30,26 +30,32 @@ export interface Point {
 
 export interface Group {
 	readonly zero: Point;
-	/** The generator, so many times: constant time, for secrets. @throws AlthingError `crypto.bad_value` for zero */
+	/**
+	 * Multiplies the generator by a secret, in constant time.
+	 * @throws AlthingError `crypto.bad_value` for zero
+	 */
 	multiplyBase(secret: Scalar): Element;
 	/**
-	 * A peer's element.
-	 * @throws AlthingError `crypto.bad_value` for bytes that are not canonical, the neutral element, and what lies
-	 *   outside the prime-order group: a part of small order would open a secret's lowest bits
+	 * Decodes and validates an untrusted element.
+	 * @throws AlthingError `crypto.bad_value` for a non-canonical encoding, the identity, or a point outside
+	 *   the prime-order group, whose small-order component could leak a secret's low bits
 	 */
 	decode(bytes: Uint8Array): Point;
 	/**
-	 * A sum of elements, each so many times; once where there are no weights.
-	 * @param elements that {@link decode} accepts
-	 * @throws Error when one is no element
+	 * Returns the sum of the elements, with optional weights.
+	 * @param elements must be accepted by {@link decode}
+	 * @throws Error for an invalid element
 	 */
 	combine(elements: readonly Element[], weights?: readonly Scalar[]): Element;
 }
 
-/** Of the commitments of a hundred dealers: some megabytes. */
+/** Enough for the commitments of a hundred dealers, in a few megabytes. */
 const MAX_REMEMBERED = 16_384;
 
-/** Commitments arrive again and again, from one holder after another, and to decode one takes as long as a signature. */
+/**
+ * Caches decoded points. The same commitments arrive from many holders, and decoding one costs as much as a
+ * signature.
+ */
 function rememberedDecoder(decode: (bytes: Uint8Array) => Point): (bytes: Uint8Array) => Point {
 	const known = new Map<string, Point>();
 	return (bytes) => {

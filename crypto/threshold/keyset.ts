@@ -9,32 +9,38 @@ import type { PeerId } from "../primitives/identity.ts";
 import type { Element, Scalar } from "../primitives/ristretto255.ts";
 import { EDWARDS25519, evaluateCommitments, type Group, type Point, RISTRETTO255 } from "./groups.ts";
 
-/** `signing`: FROST signatures that verify as Ed25519; `sealing`: encryption to t holders; `beacon`: values nobody can bias. */
+/**
+ * `signing` is for FROST signatures that verify as Ed25519, `sealing` for threshold encryption, and `beacon`
+ * for unbiasable randomness.
+ */
 export type Purpose = "signing" | "sealing" | "beacon";
 
 export const PURPOSES: readonly Purpose[] = ["signing", "sealing", "beacon"];
 
-/** Where each purpose's commitments live. */
+/** The group of each purpose's commitments. */
 export const GROUPS: Readonly<Record<Purpose, Group>> = {
 	signing: EDWARDS25519,
 	sealing: RISTRETTO255,
 	beacon: RISTRETTO255,
 };
 
-/** What everybody knows of a key in one epoch. */
+/** The public data of a key in one epoch. */
 export interface Keyset {
-	/** Counts up with every decision. */
+	/** Increases with each decided epoch. */
 	readonly epoch: number;
 	/** The version of the charter whose members hold it. */
 	readonly charterVersion: number;
-	/** t: so many holders can use the key, one less learns nothing. */
+	/** t, the number of holders needed to use the key. */
 	readonly threshold: number;
 	/** Sorted; the first has index 1. */
 	readonly holders: readonly PeerId[];
 	readonly commitments: Commitments;
 }
 
-/** By purpose: commitments to a polynomial's coefficients, lowest first; of a key's, the first is the public key. */
+/**
+ * For each purpose, the commitments to a polynomial's coefficients, lowest first. A key's first commitment is
+ * its public key.
+ */
 export type Commitments = Readonly<Record<Purpose, readonly Element[]>>;
 /** A secret scalar for each purpose. */
 export type SecretValues = Readonly<Record<Purpose, Scalar>>;
@@ -42,7 +48,7 @@ export type SecretValues = Readonly<Record<Purpose, Scalar>>;
 /** One holder's secrets. */
 export interface KeyShare {
 	readonly epoch: number;
-	/** The holder's x coordinate: its place among the holders, from 1. */
+	/** The holder's evaluation point: its position among the holders, from 1. */
 	readonly index: number;
 	readonly values: SecretValues;
 }
@@ -53,9 +59,10 @@ export function publicKey(keyset: Keyset, purpose: Purpose): Element {
 }
 
 /**
- * A holder's share, times the generator: what its part of a signature or an opening is checked against.
+ * Returns a holder's share times the generator, against which its signature and decryption shares are
+ * verified.
  * @param index from 1 to the number of holders
- * @throws AlthingError `crypto.bad_value` when a commitment is no element of its group
+ * @throws AlthingError `crypto.bad_value` for an invalid commitment
  */
 export function publicShare(keyset: Keyset, purpose: Purpose, index: number): Element {
 	if (!Number.isInteger(index) || index < 1 || index > keyset.holders.length)
@@ -66,25 +73,25 @@ export function publicShare(keyset: Keyset, purpose: Purpose, index: number): El
 	return shares[index];
 }
 
-/** By commitments and index: every beacon is checked against the same ones. */
+/** Cached by commitments and index, because every beacon is verified against the same public shares. */
 const publicShares = new WeakMap<readonly Element[], Element[]>();
 
 /**
- * What a committed polynomial is at an index, times the generator.
- * @param index from 1: a small integer
- * @throws AlthingError `crypto.bad_value` when a commitment is no element of its group
+ * Evaluates a committed polynomial in the exponent.
+ * @param index a small integer, from 1
+ * @throws AlthingError `crypto.bad_value` for an invalid commitment
  */
 export function committedValue(commitments: Commitments, purpose: Purpose, index: number): Element {
 	const group = GROUPS[purpose];
 	return evaluateCommitments(group, decoded(purpose, commitments[purpose]), index).toBytes();
 }
 
-/** One of each purpose. */
+/** Builds a record with one entry per purpose. */
 export function forEachPurpose<T>(make: (purpose: Purpose) => T): Record<Purpose, T> {
 	return { signing: make("signing"), sealing: make("sealing"), beacon: make("beacon") };
 }
 
-/** For secrets whose original is to be overwritten. */
+/** Copies secrets whose originals will be erased. */
 export function copyOf(values: SecretValues): SecretValues {
 	return forEachPurpose((purpose) => values[purpose].slice());
 }

@@ -16,7 +16,7 @@ import {
 	scalarOf,
 } from "../primitives/ristretto255.ts";
 
-/** Largest index that {@link evaluate} takes: the most members a charter may have. */
+/** The largest index that {@link evaluate} accepts, which is a charter's maximum number of members. */
 const MAX_INDEX = 256;
 
 const LIMBS = 13;
@@ -70,8 +70,8 @@ function multiplyAndAdd(value: Int32Array, factor: number, summand: Int32Array):
 }
 
 /**
- * Brings a value below 2^253 + 2^125. With h its part above 2^252 it subtracts h l, but for one l that keeps it
- * positive: value mod 2^252 + l - h (l - 2^252).
+ * Reduces a value to below 2^253 + 2^125. With h as the part above 2^252, the result is value mod 2^252 + l -
+ * h (l - 2^252). The added l keeps it positive.
  */
 function reduce(value: Int32Array): void {
 	const high = value[LIMBS - 1]! >> TOP_BITS;

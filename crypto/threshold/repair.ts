@@ -30,15 +30,15 @@ import { weightsAt } from "./polynomial.ts";
 export interface SplitShare {
 	/** One for each helper, in the order of their indices. */
 	readonly pieces: readonly SecretValues[];
-	/** To each piece. */
+	/** The commitment to each piece. */
 	readonly commitments: Commitments;
 }
 
 /**
- * Splits a helper's part of a lost share among all helpers, afresh each time.
- * @param lost index of the holder that lost its share
- * @param helpers indices, as many as the threshold, ascending
- * @param own this helper's index, one of them
+ * Splits a helper's contribution to a lost share among all helpers, with fresh randomness.
+ * @param lost the index of the holder that lost its share
+ * @param helpers t ascending indices
+ * @param own this helper's index, which is one of them
  */
 export function splitForRepair(
 	lost: number,
@@ -60,7 +60,7 @@ export function splitForRepair(
 	};
 }
 
-/** Whether a helper committed to pieces of its own share: their sum is the share's public form, weighted. */
+/** Whether a helper's piece commitments sum to its weighted public share. */
 export function isSplitOf(
 	keyset: Keyset,
 	lost: number,
@@ -95,7 +95,10 @@ export function isPiece(commitments: Commitments, place: number, piece: SecretVa
 	}
 }
 
-/** Whether a helper's sum is that of the pieces it got. @param commitments all helpers', in order */
+/**
+ * Whether a helper's sum matches the commitments to the pieces it received.
+ * @param commitments from all helpers, in order
+ */
 export function isSumOf(commitments: readonly Commitments[], place: number, sum: SecretValues): boolean {
 	try {
 		return PURPOSES.every((purpose) =>
@@ -109,5 +112,5 @@ export function isSumOf(commitments: readonly Commitments[], place: number, sum:
 	}
 }
 
-/** What a helper sends to the holder: the sum of its pieces. And the holder's share: the sum of those. */
+/** Sums pieces. A helper applies it to its received pieces, and the holder to the helpers' sums. */
 export const addPieces = (pieces: readonly SecretValues[]): SecretValues => combineValues(pieces);

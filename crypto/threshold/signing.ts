@@ -28,9 +28,9 @@ import {
 import { type KeyShare, type Keyset, publicKey, publicShare } from "./keyset.ts";
 import { weightsAt } from "./polynomial.ts";
 
-/** What a signer tells before it signs: two elements of edwards25519, 32 bytes each. */
+/** A signer's first-round message: two 32-byte edwards25519 elements. */
 export interface NonceCommitment {
-	/** The signer's, in the keyset. */
+	/** The signer's index in the keyset. */
 	readonly index: number;
 	readonly hiding: Element;
 	readonly binding: Element;
@@ -41,10 +41,10 @@ interface Nonces {
 	readonly binding: Scalar;
 }
 
-/** What all parts of one signature have in common: who signs what, with which commitments. */
+/** The inputs shared by all signers of one signature. */
 export interface SigningSession {
 	readonly keyset: Keyset;
-	/** Of t different holders or more. */
+	/** From at least t distinct holders. */
 	readonly commitments: readonly NonceCommitment[];
 	readonly message: Uint8Array;
 }
@@ -54,7 +54,10 @@ export class SigningNonces {
 	readonly commitment: NonceCommitment;
 	#nonces: Nonces | undefined;
 
-	/** Draws them, with the share mixed in (RFC 9591, section 4.1). @param random the system's generator but in tests */
+	/**
+	 * Generates the nonces, hedged with the key share (RFC 9591, section 4.1).
+	 * @param random the system CSPRNG, except in tests
+	 */
 	constructor({ index, values }: KeyShare, random: (length: number) => Uint8Array = randomBytes) {
 		const draw = () => hashToScalar("nonce", random(32), values.signing);
 		const nonces = { hiding: draw(), binding: draw() };
@@ -62,7 +65,10 @@ export class SigningNonces {
 		this.commitment = { index, hiding: multiplyBase(nonces.hiding), binding: multiplyBase(nonces.binding) };
 	}
 
-	/** Takes them out: they are gone here, whatever becomes of the signature. @throws AlthingError `threshold.nonces_used` */
+	/**
+	 * Returns the nonces and removes them from this object, whether or not signing succeeds.
+	 * @throws AlthingError `threshold.nonces_used`
+	 */
 	take(): Nonces {
 		const nonces = this.#nonces;
 		if (nonces === undefined) {
@@ -77,9 +83,9 @@ export class SigningNonces {
 }
 
 /**
- * A signer's part of the signature, 32 bytes.
- * @throws AlthingError `threshold.nonces_used`; `threshold.bad_commitments` when they are not those of enough holders,
- *   or not what this signer told. The nonces are used up either way.
+ * Returns a signer's 32-byte signature share. The nonces are consumed even on failure.
+ * @throws AlthingError `threshold.nonces_used`; `threshold.bad_commitments` if there are too few valid
+ *   commitments, or this signer's is missing or altered
  */
 export function signatureShare(
 	session: SigningSession,
@@ -90,7 +96,8 @@ export function signatureShare(
 	const { hiding, binding } = signingNonces.take();
 	try {
 		const own = session.commitments.find((one) => one.index === index);
-		// Else a coordinator could have this nonce serve under two sets of binding factors.
+		// The list must contain this signer's unaltered commitment, or the binding factors would not cover its
+		// nonces.
 		if (own === undefined || !isSame(own, commitment)) throw badCommitments();
 		const { factorOf, weightOf, challenge } = preparationOf(session);
 		const weighted = multiplyScalars(multiplyScalars(weightOf(index), challenge), values.signing);
@@ -105,14 +112,20 @@ export function signatureShare(
 	}
 }
 
-/** Whether a signer's part is right: of this session, by its share of the key. False for anything malformed. */
+/**
+ * Verifies a signature share against the session and the signer's public share. Returns false for malformed
+ * input.
+ */
 export function isSignatureShare(session: SigningSession, index: number, share: Uint8Array): boolean {
 	const own = session.commitments.find((one) => one.index === index);
 	if (own === undefined || !isScalar(share) || sodium.is_zero(share)) return false;
 	return isShareOf(session, preparationOf(session), own, share);
 }
 
-/** Both elements are canonical, of prime order, and not neutral: anything else would spoil the others' signature. */
+/**
+ * Whether both elements are canonical, of prime order, and not the identity. Anything else would invalidate
+ * the signature.
+ */
 export function isNonceCommitment({ hiding, binding }: Pick<NonceCommitment, "hiding" | "binding">): boolean {
 	return isElement(hiding) && isElement(binding);
 }
@@ -146,7 +159,7 @@ interface Preparation {
 	/** R: the sum of all commitments, each binding one times its factor. */
 	readonly commitment: Element;
 	readonly factorOf: (index: number) => Scalar;
-	/** What the signer's share counts for in the shared secret. */
+	/** The signer's Lagrange weight. */
 	readonly weightOf: (index: number) => Scalar;
 	readonly challenge: Scalar;
 }

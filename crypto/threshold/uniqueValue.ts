@@ -17,17 +17,23 @@ import {
 } from "./elementShares.ts";
 import type { KeyShare, Keyset } from "./keyset.ts";
 
-/** A holder's part of the value of a name. @param name 32 bytes, used for one value alone */
+/**
+ * Returns a holder's share of the value for a name.
+ * @param name 32 bytes, unique to one value
+ */
 export function valueShare(keyset: Keyset, name: Uint8Array, share: KeyShare): ElementShare {
 	return multiplyByShare(multiplicationOf(keyset, name), share);
 }
 
-/** Whether a holder's part is right; false for anything malformed. */
+/** Verifies a holder's share. Returns false for malformed input. */
 export function isValueShare(keyset: Keyset, name: Uint8Array, share: ElementShare): boolean {
 	return isElementShare(multiplicationOf(keyset, name), share);
 }
 
-/** The value, 32 bytes. @param shares checked, of t different holders or more */
+/**
+ * Combines shares into the 32-byte value.
+ * @param shares verified, from at least t distinct holders
+ */
 export function uniqueValue(name: Uint8Array, shares: readonly ElementShare[]): Uint8Array {
 	return hashFields(`${DOMAIN}/value`, name, combineElementShares(shares));
 }

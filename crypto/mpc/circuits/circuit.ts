@@ -5,38 +5,38 @@
 import { AlthingError } from "../../error.ts";
 import { hashFields } from "../../primitives/hash.ts";
 
-/** Index of the gate that makes it. */
+/** The index of the gate that produces the row. */
 export type Row = number;
 
-/** Of `lanes` bits. Only `and` costs anything when it is garbled. */
+/** A gate with `lanes` output bits. Only `and` has a garbling cost. */
 export type Gate =
 	| { readonly op: "input"; readonly lanes: number }
 	| { readonly op: "xor"; readonly a: Row; readonly b: Row; readonly lanes: number }
 	| { readonly op: "and"; readonly a: Row; readonly b: Row; readonly lanes: number }
 	| { readonly op: "not"; readonly a: Row; readonly lanes: number }
-	/** Lanes of `a` from `from` on. */
+	/** The lanes of `a` starting at `from`. */
 	| { readonly op: "part"; readonly a: Row; readonly from: number; readonly lanes: number }
 	/** Lanes of `a`, then those of `b`. */
 	| { readonly op: "join"; readonly a: Row; readonly b: Row; readonly lanes: number };
 
 export interface BooleanCircuit {
 	readonly gates: readonly Gate[];
-	/** Rows whose bits are told at the end, by name. */
+	/** The rows that are revealed at the end, by name. */
 	readonly outputs: ReadonlyMap<string, readonly Row[]>;
-	/** Lanes of all `and` gates: what the circuit costs. */
+	/** The total lanes of all `and` gates, which is the circuit's cost. */
 	readonly ands: number;
 }
 
 /** A row, or the same known bit in every lane. */
 export type Bit = Row | boolean;
 
-/** Numbers in binary, one a lane, the least significant bit first. */
+/** Binary numbers, one per lane, least significant bit first. */
 export type Bits = readonly Bit[];
 
 /** Tweaks of the hash are 32 bits long. */
 const MAX_ANDS = 2 ** 32 - 1;
 
-/** Writes a circuit gate by gate; known bits cost no gates. */
+/** Builds a circuit gate by gate, folding constants. */
 export class BooleanCircuitBuilder {
 	readonly #gates: Gate[] = [];
 	readonly #outputs = new Map<string, readonly Row[]>();
@@ -87,7 +87,7 @@ export class BooleanCircuitBuilder {
 		return this.#add({ op: "join", a, b, lanes: this.lanesOf(a) + this.lanesOf(b) });
 	}
 
-	/** A known bit as a row like another one. */
+	/** Turns a constant bit into a row with as many lanes as `other`. */
 	rowLike(bit: Bit, other: Row): Row {
 		if (typeof bit !== "boolean") return bit;
 		const zero = this.#add({ op: "xor", a: other, b: other, lanes: this.lanesOf(other) });
@@ -126,7 +126,7 @@ function malformed(what: string): AlthingError {
 
 const OPS: readonly Gate["op"][] = ["input", "xor", "and", "not", "part", "join"];
 
-/** SHA-256 of all that a circuit does: both sides of a garbled one must have the same. */
+/** Returns the SHA-256 of a circuit's gates and outputs. Garbler and evaluator must agree on it. */
 export function booleanCircuitHash({ gates, outputs }: BooleanCircuit): Uint8Array {
 	const words = new Uint32Array(gates.length * 4);
 	for (const [row, gate] of gates.entries()) {

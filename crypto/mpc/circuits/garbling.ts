@@ -13,16 +13,16 @@ import { type Gates, gatesFor } from "./gates.ts";
 import { LABEL_BYTES, LABEL_WORDS, LabelHash } from "./labelHash.ts";
 import { type Schedule, scheduleOf } from "./schedule.ts";
 
-/** AND gates of one piece of a garbled circuit; the last one has what is left. */
+/** The number of AND gates per piece of a garbled circuit. The last piece may be shorter. */
 const PIECE_ANDS = 2 ** 16;
 const BYTES_PER_AND = 2 * LABEL_BYTES;
-/** Bytes that are encrypted at once: they stay in the processor's cache. */
+/** Bytes per AES batch, sized to stay in the processor's cache. */
 const BATCH_BYTES = 2 ** 16;
 
-/** Of {@link Labelled.inputSums}: wrong labels pass with probability 2^-64. */
+/** The number of {@link Labelled.inputSums}. Wrong labels pass with probability 2^-64. */
 export const SUMS = 64;
 
-/** Of the garbled circuit's pieces, in order, in bytes. */
+/** Returns the size in bytes of each piece of the garbled circuit. */
 export function pieceLengths({ ands }: Pick<BooleanCircuit, "ands">): number[] {
 	return Array.from(
 		{ length: Math.ceil(ands / PIECE_ANDS) },
@@ -30,18 +30,18 @@ export function pieceLengths({ ands }: Pick<BooleanCircuit, "ands">): number[] {
 	);
 }
 
-/** What the two sides do differently at an AND gate: functions of gates.wat, and how much is encrypted for one. */
+/** The gates.wat functions and the AES input size that each role uses for an AND gate. */
 const ROLES = {
 	garbles: { layOut: "layOutPairs", tweak: "tweakPairs", combine: "garble", blockBytes: 4 * LABEL_BYTES },
 	evaluates: { layOut: "layOut", tweak: "tweak", combine: "evaluate", blockBytes: 2 * LABEL_BYTES },
 } as const;
 
-/** Lanes of an AND gate that wait to be hashed together with others; places in bytes. */
+/** AND gate lanes that are queued for the next hash batch. Offsets are in bytes. */
 interface Waiting {
 	readonly a: number;
 	readonly b: number;
 	readonly to: number;
-	/** Of the first one among those that wait. */
+	/** The position of the first lane in the batch. */
 	readonly at: number;
 	readonly lanes: number;
 }
@@ -51,9 +51,9 @@ export interface Span {
 	readonly count: number;
 }
 
-/** Carries a circuit out on labels: what garbling and evaluating have in common. */
+/** Runs a circuit on wire labels. This is the logic shared by garbler and evaluator. */
 abstract class Labelled {
-	/** Of all lanes of all inputs, in the order of their rows: to be filled before the first piece. */
+	/** The labels of all input lanes, in row order. Fill them before the first piece. */
 	readonly inputs: Uint8Array;
 	protected readonly gates: Gates;
 	readonly #circuit: BooleanCircuit;
@@ -61,11 +61,11 @@ abstract class Labelled {
 	readonly #hash: LabelHash;
 	readonly #role: (typeof ROLES)[keyof typeof ROLES];
 	#waiting: Waiting[] = [];
-	/** AND gates that wait, and those before them. */
+	/** The numbers of queued and of completed AND gates. */
 	#waits = 0;
 	#done = 0;
 
-	/** @param hashKey 16 bytes that nobody could choose, the same on both sides, for this circuit alone */
+	/** @param hashKey 16 bytes that neither party chose, shared by both and unique to this circuit */
 	constructor(circuit: BooleanCircuit, hashKey: Uint8Array, role: keyof typeof ROLES) {
 		this.#circuit = circuit;
 		this.#schedule = scheduleOf(circuit);
@@ -78,12 +78,13 @@ abstract class Labelled {
 	}
 
 	/**
-	 * Random sums of inputs' labels: two sides have the same, but for the difference, only if they have the same labels, but
-	 * for the difference. Who garbles takes the label of each lane whose last bit is 0, the other side the one that it has.
-	 * @param key 32 bytes that whoever gave the labels out did not know then
-	 * @param spans of lanes among all inputs'
-	 * @param masks first one of {@link SUMS} lanes that are in one sum each
-	 * @returns a label for each sum
+	 * Computes random linear combinations of input labels, as a consistency check. Two parties' sums agree up
+	 * to the offset only if their labels do. The garbler uses each lane's label with color bit 0, and the
+	 * evaluator uses the label that it holds.
+	 * @param key 32 bytes that were unknown when the labels were handed out
+	 * @param spans ranges of input lanes
+	 * @param masks the first of {@link SUMS} lanes, each of which masks one sum
+	 * @returns one label per sum
 	 */
 	inputSums(key: Uint8Array, spans: readonly Span[], masks: number): Uint8Array {
 		const { bytes, bitsAt, onceAt } = this.gates;
@@ -105,7 +106,7 @@ abstract class Labelled {
 		return new Uint8Array(sums.buffer);
 	}
 
-	/** Yields before the first gate of each piece: its table has to be there then. */
+	/** Yields before the first gate of each piece, so that the caller can supply or collect the table. */
 	protected *run(): Generator<void, void, void> {
 		const batchAnds = BATCH_BYTES / this.#role.blockBytes;
 		for (const step of this.#schedule.steps) {
@@ -172,13 +173,13 @@ abstract class Labelled {
 		}
 	}
 
-	/** A row's labels, as long as it is alive. */
+	/** Returns a view of a row's labels, valid while the row is live. */
 	protected rowOf(row: Row): Uint8Array {
 		const at = this.#placeOf(row);
 		return this.gates.bytes.subarray(at, at + this.#lanesOf(row) * LABEL_BYTES);
 	}
 
-	/** A piece of the garbled circuit, where gates.wat has it. */
+	/** Returns a view of the current piece in the kernel's memory. */
 	protected table(bytes: number): Uint8Array {
 		const at = this.gates.tableAt.value;
 		return this.gates.bytes.subarray(at, at + bytes);
@@ -193,11 +194,11 @@ abstract class Labelled {
 	}
 }
 
-/** The side that knows what labels mean: it has those for 0. */
+/** The garbler, which holds the labels for 0. */
 export class Garbling extends Labelled {
 	readonly #pieces: readonly number[];
 
-	/** @param difference 16 secret bytes in which the labels of a lane differ; of {@link differenceFrom} */
+	/** @param difference the secret 16-byte free-XOR offset, from {@link differenceFrom} */
 	constructor(circuit: BooleanCircuit, hashKey: Uint8Array, difference: Uint8Array) {
 		super(circuit, hashKey, "garbles");
 		this.#pieces = pieceLengths(circuit);
@@ -205,10 +206,10 @@ export class Garbling extends Labelled {
 	}
 
 	/**
-	 * The labels that some lanes of the inputs have for these bits.
-	 * @param first lane among all inputs'
-	 * @param bits 0 or 1 a lane
-	 * @param labels where they are written to
+	 * Returns the labels that encode these bits on consecutive input lanes.
+	 * @param first the index of the first input lane
+	 * @param bits 0 or 1 per lane
+	 * @param labels the output buffer
 	 */
 	inputLabels(
 		first: number,
@@ -225,8 +226,8 @@ export class Garbling extends Labelled {
 	}
 
 	/**
-	 * Has the labels that some lanes of the inputs hold stand for these bits: then the other side, which was given the same
-	 * labels, needs no others.
+	 * Reassigns input lanes so that their current labels encode these bits. An evaluator that already holds
+	 * those labels needs no others.
 	 */
 	fixInputs(first: number, bits: Uint8Array): void {
 		this.#inBatches(first, bits.length, (from, lane, lanes) => {
@@ -235,7 +236,7 @@ export class Garbling extends Labelled {
 		});
 	}
 
-	/** Has the last bit of some lanes' labels be what they stand for: for inputs that the other side knows. */
+	/** Makes the color bit of these lanes' labels equal to their value, for inputs that the evaluator knows. */
 	revealInputs(first: number, count: number): void {
 		this.#inBatches(first, count, (from, _, lanes) => this.gates.clearColours(from, from, lanes));
 	}
@@ -250,7 +251,7 @@ export class Garbling extends Labelled {
 		}
 	}
 
-	/** The labels of an output's lanes for 0 or 1, once all pieces are made. */
+	/** Returns an output's labels for 0 or 1. Call it after all pieces have been generated. */
 	outputLabels(row: Row, bit: 0 | 1): Uint8Array {
 		const labels = this.rowOf(row).slice();
 		if (bit === 0) return labels;
@@ -268,7 +269,7 @@ export class Garbling extends Labelled {
 	}
 }
 
-/** The side that has one label of each lane. */
+/** The evaluator, which holds one label per lane. */
 export class Evaluation extends Labelled {
 	readonly #lengths: number[];
 	readonly #run: Generator<void, void, void>;
@@ -279,12 +280,15 @@ export class Evaluation extends Labelled {
 		this.#run = this.run();
 	}
 
-	/** Begins, after all inputs are there. */
+	/** Starts the evaluation. All input labels must be set. */
 	start(): void {
 		this.#run.next();
 	}
 
-	/** The next one, in order. @throws AlthingError `circuits.truncated` for one of another length */
+	/**
+	 * Evaluates the next piece.
+	 * @throws AlthingError `circuits.truncated` if it has the wrong length
+	 */
 	take(piece: Uint8Array): void {
 		const expected = this.#lengths.shift() ?? 0;
 		if (piece.length !== expected)
@@ -302,7 +306,7 @@ export class Evaluation extends Labelled {
 	}
 }
 
-/** A secret by which labels can differ, from as many random bytes: it has two labels' last bits differ, too. */
+/** Derives a free-XOR offset from 16 random bytes. Its color bit is set, for point-and-permute. */
 export function differenceFrom(random: Uint8Array): Uint8Array {
 	const difference = random.slice();
 	(difference[0] as number) |= 1;

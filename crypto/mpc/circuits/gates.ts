@@ -28,12 +28,15 @@ interface WasmExports {
 	evaluate(a: number, b: number, to: number, block: number, row: number, count: number): void;
 }
 
-/** What gates.wat does, and its memory: places are in bytes. */
+/** The exports and memory of gates.wat. Offsets are in bytes. */
 export interface Gates extends WasmExports {
 	readonly bytes: Uint8Array;
 }
 
-/** @param labels how many are alive together @throws AlthingError `circuits.too_large` beyond 4 GiB */
+/**
+ * @param labels the maximum number of simultaneously live labels
+ * @throws AlthingError `circuits.too_large` beyond 4 GiB
+ */
 export function gatesFor(labels: number): Gates {
 	const exported = wasmInstance<WasmExports>(GATES_KERNEL);
 	const { memory, labelsAt } = exported;

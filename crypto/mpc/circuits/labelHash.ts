@@ -6,25 +6,25 @@
 import { type Cipheriv, createCipheriv } from "node:crypto";
 import { releaseMemory } from "../../encoding/releaseMemory.ts";
 
-/** Of a label, and of a hash. */
+/** The size of a label, and of its hash. */
 export const LABEL_BYTES = 16;
 /** 32-bit words of a label. */
 export const LABEL_WORDS = 4;
 
-/** Second word of the tweak: what a hash is for. Gates have 0 and 1 (gates.wat). */
+/** The second word of the tweak, for domain separation. Gates use 0 and 1 (gates.wat). */
 const USES = { inputs: 2, output: 3 } as const;
 
 export class LabelHash {
 	readonly #cipher: Cipheriv;
 
-	/** @param key 16 bytes that nobody could choose, the same on all sides, for one circuit alone */
+	/** @param key 16 bytes that no party chose, shared by all and unique to one circuit */
 	constructor(key: Uint8Array) {
 		this.#cipher = createCipheriv("aes-128-ecb", key, null).setAutoPadding(false);
 	}
 
 	/**
-	 * Of each label.
-	 * @param first number of the first one, below 2^32: no two labels with the same use have the same
+	 * Hashes each label.
+	 * @param first the tweak of the first label, below 2^32. Tweaks must not repeat within one use.
 	 */
 	of(labels: Uint8Array, use: keyof typeof USES, first: number): Uint8Array {
 		const once = new Uint8Array(labels.length);
@@ -40,7 +40,7 @@ export class LabelHash {
 		return blocks;
 	}
 
-	/** p of each block. */
+	/** Applies the permutation p to each block. */
 	encrypt(blocks: Uint8Array, to: Uint8Array): void {
 		const encrypted = this.#cipher.update(blocks);
 		to.set(encrypted);

@@ -13,9 +13,9 @@ type ScheduledStep =
 
 export interface Schedule {
 	readonly steps: readonly ScheduledStep[];
-	/** By row: place of its first lane's label. Those of inputs are the first ones, in order. */
+	/** The index of each row's first label. Inputs come first, in order. */
 	readonly places: Float64Array;
-	/** Of all rows that are alive together. */
+	/** The number of label slots to allocate. */
 	readonly lanes: number;
 }
 
@@ -29,10 +29,10 @@ function operandsOf(gate: Gate): readonly Row[] {
 	return "b" in gate ? [gate.a, gate.b] : [gate.a];
 }
 
-/** Lanes of gates that are ordered together: 16 MiB of labels, whatever the circuit's size. */
+/** Gates are scheduled in windows of this many lanes (16 MiB of labels), whatever the circuit's size. */
 const WINDOW_LANES = 2 ** 20;
 
-/** Window after window: within one, gates whose operands come from before it are in the first layer. */
+/** Schedules one window at a time. Operands from earlier windows count as layer 0. */
 function stepsOf({ gates }: BooleanCircuit): ScheduledStep[] {
 	const layerOf = new Uint32Array(gates.length);
 	const steps: ScheduledStep[] = [];
@@ -46,7 +46,10 @@ function stepsOf({ gates }: BooleanCircuit): ScheduledStep[] {
 	return steps;
 }
 
-/** A layer is the number of AND gates on the longest way to a row. @param layerOf 0 before the window; is filled in it */
+/**
+ * Groups a window's gates into layers by AND depth.
+ * @param layerOf zero before the window; filled in for the window
+ */
 function stepsIn(
 	gates: readonly Gate[],
 	{ first, end }: { readonly first: number; readonly end: number },
@@ -94,7 +97,7 @@ function placesOf(
 	for (const [row, { op }] of gates.entries()) if (op === "input") place(row);
 	for (const [at, step] of steps.entries()) {
 		for (const { row } of made(step)) place(row);
-		// Only after the step: within it, labels are read after others were written.
+		// Free slots only after the step, which reads some labels after writing others.
 		const done = new Set(made(step).flatMap(({ row, gate }) => [row, ...operandsOf(gate)]));
 		for (const row of done) {
 			if (lastUse[row] !== at) continue;

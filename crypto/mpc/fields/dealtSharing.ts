@@ -20,15 +20,15 @@ export class DealtSharing {
 	readonly #field: Field;
 	readonly #own: Parties;
 	readonly #zeros: ZeroSummands;
-	/** By dealer its last batch. */
+	/** Each dealer's latest batch. */
 	#dealt: readonly BigUint64Array[] = [];
-	/** Shares of random elements, by the words of which the first `#used` have been given out. */
+	/** Shares of random elements. The first `#used` words have been consumed. */
 	#pool = new BigUint64Array();
 	#used = 0;
 
 	/**
-	 * @param keyWith of 32 bytes, that the own party and another one have alone
-	 * @param context binds what is computed: never twice the same for the same keys
+	 * @param keyWith returns the 32-byte pairwise key with another party
+	 * @param context identifies the computation; never reuse it with the same keys
 	 */
 	constructor(field: Field, own: Parties, keyWith: (other: number) => Uint8Array, context: Uint8Array) {
 		if (!(own.threshold >= 0 && 2 * own.threshold < own.parties))
@@ -41,26 +41,29 @@ export class DealtSharing {
 		this.#zeros = new ZeroSummands(field, own, keyWith, context);
 	}
 
-	/** Elements that {@link random} can still give. */
+	/** The number of elements that {@link random} can still return. */
 	get available(): number {
 		return (this.#pool.length - this.#used) / this.#field.words;
 	}
 
-	/** @returns by party the shares that it is to get, {@link dealtLength} of them, for `length` elements or more */
+	/**
+	 * Deals enough for at least `length` random elements.
+	 * @returns {@link dealtLength} shares for each party
+	 */
 	deal(length: number): BigUint64Array[] {
 		const { parties, threshold } = this.#own;
 		return this.#field.share(this.#field.random(this.dealtLength(length)), threshold, parties);
 	}
 
-	/** Elements that each party deals. The last one of them only hides the others when they are checked. */
+	/** Returns how many elements each party deals. The last one only masks the others during the check. */
 	dealtLength(length: number): number {
 		return Math.ceil(length / (this.#own.parties - this.#own.threshold)) + 1;
 	}
 
 	/**
-	 * Replaces what is left of the batch before.
-	 * @param dealt by party what it sent, the own shares included
-	 * @throws AlthingError `crypto.bad_length` where they are not equally many
+	 * Extracts a new batch, discarding the rest of the previous one.
+	 * @param dealt the shares from each party, including this one
+	 * @throws AlthingError `crypto.bad_length` if their lengths differ
 	 */
 	accept(dealt: readonly BigUint64Array[]): void {
 		const { parties, threshold } = this.#own;
@@ -78,8 +81,8 @@ export class DealtSharing {
 	}
 
 	/**
-	 * Shares to be opened, one for each dealer, after {@link accept} and before anything relies on what came out.
-	 * @param coins 32 bytes that nobody knew when the sharings were dealt
+	 * Returns one check share per dealer. Open them after {@link accept} and before relying on the batch.
+	 * @param coins 32 bytes that were unknown when the sharings were dealt
 	 */
 	checks(coins: Uint8Array): BigUint64Array {
 		const field = this.#field;
@@ -108,7 +111,7 @@ export class DealtSharing {
 		return this.#pool.slice(start, this.#used);
 	}
 
-	/** What opens products of shares: see {@link ZeroSummands.of}. */
+	/** Prepares products of shares for opening; see {@link ZeroSummands.of}. */
 	summands(shares: BigUint64Array): BigUint64Array {
 		return this.#zeros.of(shares);
 	}

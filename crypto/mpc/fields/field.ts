@@ -14,8 +14,7 @@ import { type WasmGlobal, type WasmKernel, wasmInstance } from "../../kernels/wa
 import { randomBytes } from "../../primitives/random.ts";
 
 /**
- * `p61` for counts, sums and what follows from them exactly; `p127` with room for numbers with a fraction and for
- * comparisons.
+ * `p61` suits counts, sums and other exact integers. `p127` has room for fixed-point numbers and comparisons.
  */
 export type FieldName = "p61" | "p127";
 
@@ -44,17 +43,17 @@ type PairOperation = "add" | "subtract" | "multiply";
 /** Words of a kernel's memory for the left operand; the right one and the total have eight times as many. */
 const LEFT_WORDS = 4096;
 const RIGHT_WORDS = 8 * LEFT_WORDS;
-/** Of each vector that is combined at once: no power of two, so that rows spread over the processor's cache. */
+/** Bytes of each vector per pass. Not a power of two, so that rows map to different cache sets. */
 const COMBINED_BYTES = 2016;
 const COMBINED_ROWS = 128;
-/** Inverses, and sets of weights. */
+/** The cache size for inverses and weights. */
 const REMEMBERED = 1000;
-/** Elements that are shared at once: their polynomials take this many times the threshold of memory. */
+/** Elements shared per chunk. Their polynomials need `threshold` times as much memory. */
 const SHARED_AT_ONCE = 4096;
 
 export class Field {
 	readonly name: FieldName;
-	/** Of 64 bits, an element. */
+	/** The number of 64-bit words per element. */
 	readonly words: 1 | 2;
 	readonly modulus: bigint;
 	readonly #source: WasmKernel;
@@ -110,7 +109,7 @@ export class Field {
 		this.#each(a, operate, into);
 	}
 
-	/** Sums of so many neighbouring elements each. */
+	/** Sums each run of `group` consecutive elements. */
 	sums(a: BigUint64Array, group: number): BigUint64Array {
 		const ones = this.fromIntegers(new Array<number>(group).fill(1));
 		return this.matmul(a, ones, this.lengthOf(a) / group, group, 1);
@@ -139,8 +138,8 @@ export class Field {
 	}
 
 	/**
-	 * 1 / sqrt(a) for each public element, one of the two.
-	 * @throws AlthingError `crypto.bad_value` where one is zero or no square
+	 * Returns one of the two values of 1 / sqrt(a) for each public element.
+	 * @throws AlthingError `crypto.bad_value` if an element is zero or not a square
 	 */
 	inverseRoots(a: BigUint64Array): BigUint64Array {
 		// p + 1 is a power of two: a^((p - 3) / 4) is a root of 1 / a, and its exponent has ones for bits.
@@ -161,14 +160,14 @@ export class Field {
 		return power;
 	}
 
-	/** Uniform elements from the system's generator, but for 2^-61 or less of the probability. */
+	/** Returns random elements from the system CSPRNG, each within statistical distance 2^-61 of uniform. */
 	random(length: number): BigUint64Array {
 		return this.#fromBits(randomBytes(8 * this.words * length));
 	}
 
 	/**
-	 * As {@link random}, from a key: the AES-256-CTR keystream (NIST SP 800-38A) whose counter block begins with
-	 * `counter`, 64 bits, most significant first. Each counter of a key is for one vector alone.
+	 * Like {@link random}, but from the AES-256-CTR keystream (NIST SP 800-38A) whose counter block starts with
+	 * `counter` as a big-endian 64-bit integer. Use each counter of a key for one vector only.
 	 * @param key 32 secret bytes
 	 * @throws AlthingError `crypto.bad_key`
 	 */
@@ -185,8 +184,8 @@ export class Field {
 	}
 
 	/**
-	 * Shamir's sharing of each element: degree + 1 parties know it, fewer learn nothing of it.
-	 * @returns by party its shares; party i has the polynomials' values at i + 1
+	 * Shamir-shares each element. Any degree + 1 parties can reconstruct it, and fewer learn nothing.
+	 * @returns each party's shares; party i gets the evaluations at i + 1
 	 */
 	share(secrets: BigUint64Array, degree: number, parties: number): BigUint64Array[] {
 		if (!(degree >= 0 && degree < parties))
@@ -229,7 +228,10 @@ export class Field {
 		});
 	}
 
-	/** The powers of public points from 0 on: a matrix with a row a power and a column a point. */
+	/**
+	 * Returns the Vandermonde matrix of public points, with one row per power (from 0) and one column per
+	 * point.
+	 */
 	powers(points: readonly number[], count: number): BigUint64Array {
 		let row = points.map(() => 1n);
 		const rows = [row];
@@ -240,7 +242,9 @@ export class Field {
 		return this.fromIntegers(rows.flat());
 	}
 
-	/** The sum of vectors, each times its weight; soonest with small weights, as interpolation at zero has. */
+	/**
+	 * Returns a weighted sum of vectors. Fastest with small weights, such as those for interpolation at zero.
+	 */
 	combine(vectors: readonly BigUint64Array[], weights: readonly bigint[]): BigUint64Array {
 		const small = weights.map((weight) => Number(this.#centred(this.#residue(weight))));
 		if (vectors.length === 0 || small.some((weight) => Math.abs(weight) >= 2 ** 31))
@@ -254,7 +258,10 @@ export class Field {
 		return sum;
 	}
 
-	/** Several sums of the same vectors. @param weights a matrix: a row a sum, a column a vector */
+	/**
+	 * Returns several linear combinations of the same vectors.
+	 * @param weights a matrix with one row per result and one column per vector
+	 */
 	combinations(vectors: readonly BigUint64Array[], weights: BigUint64Array): BigUint64Array[] {
 		const [first] = vectors;
 		if (first === undefined) throw new AlthingError("crypto.bad_length", "There are no vectors to combine.");
@@ -279,10 +286,11 @@ export class Field {
 	}
 
 	/**
-	 * into += the sum of vectors of bits that nobody reduced, keystreams above all, each times its factor; in place.
-	 * @param vectors little-endian, 8 or 16 bytes an element; its highest 3 bits, or the highest, are ignored
+	 * Adds a weighted sum of unreduced vectors, typically keystreams, to `into`.
+	 * @param vectors little-endian, 8 (p61) or 16 (p127) bytes per element; the top 3 bits (p61) or top bit
+	 *   (p127) are ignored
 	 * @param factors between -2^31 and 2^31
-	 * @param mask the bits that are taken of each element
+	 * @param mask the bits of each element to use
 	 */
 	addBits(
 		into: BigUint64Array,
@@ -321,7 +329,7 @@ export class Field {
 		}
 	}
 
-	/** Of each element, as an integer in [0, p), so many bits from `first` on, lowest first, as elements. */
+	/** Returns `count` bits of each element, starting at bit `first`, as field elements, lowest first. */
 	splitBits(a: BigUint64Array, first: number, count: number): BigUint64Array {
 		if (!(first >= 0 && count > 0 && first + count <= 64 * this.words))
 			throw new AlthingError(
@@ -357,8 +365,9 @@ export class Field {
 	}
 
 	/**
-	 * @param length elements that there have to be
-	 * @throws AlthingError `crypto.bad_length`, and `crypto.bad_value` for an element that is not below p
+	 * Parses and validates a received vector.
+	 * @param length the expected number of elements
+	 * @throws AlthingError `crypto.bad_length`; `crypto.bad_value` if an element is not below p
 	 */
 	decode(bytes: Uint8Array, length: number): BigUint64Array {
 		if (bytes.length !== 8 * this.words * length)
@@ -398,8 +407,8 @@ export class Field {
 	}
 
 	/**
-	 * Numbers times `scale`, rounded to the nearest integer.
-	 * @throws AlthingError `crypto.bad_value` where that is not below 2^60, or 2^63 in p127, in absolute value
+	 * Encodes numbers in fixed point: multiplies by `scale` and rounds to the nearest integer.
+	 * @throws AlthingError `crypto.bad_value` if a result's absolute value reaches 2^60 (p61) or 2^63 (p127)
 	 */
 	fromFloat64(values: Float64Array, scale: number): BigUint64Array {
 		const limit = this.words === 1 ? 2 ** 60 : 2 ** 63;
@@ -422,7 +431,7 @@ export class Field {
 		return elements;
 	}
 
-	/** The nearest numbers to elements, taken as between -p / 2 and p / 2, divided by `scale`. */
+	/** Decodes fixed-point elements: centers them between -p / 2 and p / 2, and divides by `scale`. */
 	toFloat64(a: BigUint64Array, scale: number): Float64Array {
 		const kernel = this.#start();
 		const numbers = new BigUint64Array(this.lengthOf(a));
@@ -435,7 +444,7 @@ export class Field {
 		return new Float64Array(numbers.buffer).map((value) => value / scale);
 	}
 
-	/** Elements of a vector. */
+	/** Returns the number of elements in a vector. */
 	lengthOf(a: BigUint64Array): number {
 		return a.length / this.words;
 	}
@@ -459,7 +468,7 @@ export class Field {
 		});
 	}
 
-	/** Of the weights, inverted. */
+	/** Returns the inverted denominators of the Lagrange weights. */
 	#denominators(points: readonly number[]): readonly bigint[] {
 		return this.#remembered(`denominators ${points.join()}`, () => {
 			if (new Set(points).size < points.length)
@@ -491,7 +500,7 @@ export class Field {
 		return transposed;
 	}
 
-	/** Public constants that are wanted again and again. */
+	/** Memoizes public constants. */
 	#remembered<Value>(key: string | bigint, compute: () => Value): Value {
 		const known = this.#constants.get(key) as Value | undefined;
 		if (known !== undefined) return known;
@@ -538,7 +547,7 @@ export class Field {
 		return this.#each(a, (count) => kernel[operation](count, 0));
 	}
 
-	/** What `operate` leaves in `total`, block by block. */
+	/** Runs `operate` block by block, and collects its results from the kernel's `total` area. */
 	#each(
 		a: BigUint64Array,
 		operate: (count: number, at: number) => void,
@@ -622,11 +631,11 @@ export class Field {
 	}
 }
 
-/** How tiles of a product are read and written; places within a row are in words. */
+/** Reads and writes the tiles of a matrix product. Offsets within a row are in words. */
 interface RightMatrix {
-	/** Puts `count` rows from `row` on, from word `start` to `end`, one after another. */
+	/** Copies words `start` to `end` of `count` rows, beginning at `row`, into `to`. */
 	readonly read: (to: BigUint64Array, row: number, count: number, start: number, end: number) => void;
-	/** Takes them from there in the same order. */
+	/** Stores a result tile that has the same layout. */
 	readonly write: (from: BigUint64Array, row: number, count: number, start: number, end: number) => void;
 }
 

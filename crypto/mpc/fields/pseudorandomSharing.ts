@@ -21,20 +21,23 @@ export const STATISTICAL_BITS = 40;
 
 interface KnownStreams {
 	readonly streams: WeightedStreams;
-	/** At the own point, and at zero. */
+	/** The weights for evaluating at this party's point, and at zero. */
 	readonly shares: Weights;
 	readonly elements: Weights;
-	/** At the own point, of what is the streams' sum at zero. */
+	/** The weights at this party's point, scaled so that the secret is the plain sum of the streams. */
 	readonly normalised: Weights;
 }
 
-/** Shares, and the elements for who knows them. */
+/** Shares, along with the elements themselves for the party that knows them. */
 export interface KnownElements {
 	readonly shares: BigUint64Array;
 	readonly elements?: BigUint64Array;
 }
 
-/** Of an integer of `bits` bits less one that hides it ({@link PseudorandomSharing.integersKnownTo}), sign included. */
+/**
+ * Returns the signed bit length of a `bits`-bit integer minus its mask ({@link
+ * PseudorandomSharing.integersKnownTo}).
+ */
 export function hiddenBits({ parties, threshold }: Omit<Parties, "party">, bits: number): number {
 	const sets = setsWith(0, { parties, threshold }).length;
 	return bits + STATISTICAL_BITS + Math.ceil(Math.log2(sets)) + 1;
@@ -44,20 +47,22 @@ export class PseudorandomSharing {
 	readonly #field: Field;
 	readonly #own: Parties;
 	readonly #streams: WeightedStreams;
-	/** The sets' polynomials at the own point: as they are, and so that they are 1 at zero. */
+	/** The set polynomials at this party's point, unscaled and normalized to 1 at zero. */
 	readonly #values: Weights;
 	readonly #normalised: Weights;
-	/** How many there are, those of other parties included. */
+	/** The total number of sets, including those without this party. */
 	readonly #sets: number;
-	/** Undefined among two, whose products have no shares enough. */
+	/** Undefined for two parties, which have too few shares to open a product. */
 	readonly #zeros: ZeroSummands | undefined;
-	/** By party, of the sets that both are in: made when first needed, as they are many. */
+	/**
+	 * For each other party, the streams of the sets that contain both. Created lazily, because there are many.
+	 */
 	readonly #known = new Map<number, KnownStreams>();
 	readonly #startKnown: (owner: number) => KnownStreams;
 
 	/**
-	 * @param keys of the sets that the party is in, as `agreeOnKeys` gives them
-	 * @param context binds what is computed: never twice the same for the same keys
+	 * @param keys the keys of this party's sets, from `agreeOnKeys`
+	 * @param context identifies the computation; never reuse it with the same keys
 	 * @throws AlthingError `sharing.bad_parameters`
 	 */
 	constructor(field: Field, own: Parties, keys: readonly Uint8Array[], context: Uint8Array) {
@@ -80,9 +85,9 @@ export class PseudorandomSharing {
 		const constants = valuesAt(0);
 		this.#values = { factors: valuesAt(party + 1), scale: 1n };
 		this.#normalised = quotients(field, this.#values.factors, constants);
-		// Each party is in the same share of all sets.
+		// Each party belongs to the same fraction of all sets.
 		this.#sets = Math.round((sets.length * parties) / (parties - threshold));
-		// Whoever else is corrupt, the pair is in some set whose key they lack.
+		// For any coalition of other parties, the pair shares a set whose key the coalition lacks.
 		const keyWith = (other: number) => {
 			const shared = keys.filter((_, i) => sets[i]?.includes(other));
 			return hashFields(`${DOMAIN}/pair`, Math.min(party, other), Math.max(party, other), ...shared);
@@ -111,9 +116,9 @@ export class PseudorandomSharing {
 	}
 
 	/**
-	 * Shares, of degree `threshold`, of uniform elements that one party knows (section 4 there): it shares a vector by
-	 * telling everybody what is left of it without these.
-	 * @returns with the elements, for the owner alone
+	 * Returns degree-`threshold` shares of uniform elements that `owner` knows (section 4 of the paper). The
+	 * owner inputs a vector by broadcasting its difference from these elements.
+	 * @returns the shares, plus the elements if this party is the owner
 	 */
 	knownTo(owner: number, length: number): KnownElements {
 		const { shares, elements } = this.#knownStreams(owner);
@@ -121,9 +126,9 @@ export class PseudorandomSharing {
 	}
 
 	/**
-	 * The same of integers from 0 on, which hide integers of `bits` bits, sign included, but for 2^-40. Without them these
-	 * take {@link hiddenBits}, where elements take the field's.
-	 * @throws AlthingError `sharing.bad_parameters` where they would not fit the field
+	 * Like {@link knownTo}, but with non-negative integers that mask signed `bits`-bit integers to within
+	 * 2^-40. A masked value needs only {@link hiddenBits} bits instead of a full element.
+	 * @throws AlthingError `sharing.bad_parameters` if the masks do not fit the field
 	 */
 	integersKnownTo(owner: number, length: number, bits: number): KnownElements {
 		const mask = lowest(this.#drawnFor(bits));
@@ -146,16 +151,16 @@ export class PseudorandomSharing {
 	}
 
 	/**
-	 * Shares, of degree `threshold`, of integers from 0 on that hide any integer of `bits` bits, but for 2^-40, when
-	 * they are added to it. They are below 2^(bits + 40) times the number of sets.
-	 * @throws AlthingError `sharing.bad_parameters` where they would not fit the field
+	 * Returns degree-`threshold` shares of non-negative integers that additively mask any `bits`-bit integer to
+	 * within 2^-40. They are below 2^(bits + 40) times the number of sets.
+	 * @throws AlthingError `sharing.bad_parameters` if they do not fit the field
 	 */
 	integers(length: number, bits: number): BigUint64Array {
 		const mask = lowest(this.#drawnFor(bits));
 		return this.#streams.next(length, [{ weights: this.#normalised, mask }])[0];
 	}
 
-	/** Bits of each set's integer that hides such integers. */
+	/** Returns the bit length of each set's contribution to a mask. */
 	#drawnFor(bits: number): number {
 		const drawn = bits + STATISTICAL_BITS;
 		if (bits > 0 && drawn <= this.#room()) return drawn;
@@ -166,17 +171,17 @@ export class PseudorandomSharing {
 	}
 
 	/**
-	 * Shares that divide shared integers of `bits` bits, sign included, by 2^shift: v + `mask` is opened, shifted
-	 * right, and lessened by `shifted`. The quotient is right on average, and off by a rounding and the carries of as
-	 * many summands as there are sets: a standard deviation of 0.5 for 3 parties, 0.9 for 5, 4.2 for 10.
-	 * @throws AlthingError `sharing.bad_parameters` where the field has no room
+	 * Returns masks for probabilistic truncation of signed `bits`-bit integers by 2^shift: open v + `mask`,
+	 * shift it right, and subtract `shifted`. The quotient is unbiased. Its error, from rounding and one carry
+	 * per set, has standard deviation 0.5 for 3 parties, 0.9 for 5 and 4.2 for 10.
+	 * @throws AlthingError `sharing.bad_parameters` if the field is too small
 	 */
 	truncation(
 		length: number,
 		bits: number,
 		shift: number,
 	): { readonly mask: BigUint64Array; readonly shifted: BigUint64Array } {
-		// What is opened stays below p with the sign's offset; all the room that is left hides v the better.
+		// The opened value stays below p, including the sign offset. Any spare bits mask v further.
 		const drawn = this.#room();
 		if (!(shift > 0 && shift < bits && bits + 1 + STATISTICAL_BITS <= drawn))
 			throw new AlthingError(
@@ -189,7 +194,7 @@ export class PseudorandomSharing {
 			{ weights, mask: lowest(drawn) },
 			{ weights, mask: lowest(shift) },
 		]);
-		// Makes v positive, and takes the mean of the carries away before they are.
+		// The offset makes v positive, and the expected carry is subtracted in advance.
 		const offset = 1n << BigInt(bits);
 		const carries = (BigInt(this.#sets - 1) * lowest(shift)) / 2n;
 		const perUnit = field.invert(1n << BigInt(shift));
@@ -200,13 +205,16 @@ export class PseudorandomSharing {
 		};
 	}
 
-	/** What opens products of shares: see {@link ZeroSummands.of}. @throws AlthingError `sharing.bad_parameters` among two */
+	/**
+	 * Prepares products of shares for opening; see {@link ZeroSummands.of}.
+	 * @throws AlthingError `sharing.bad_parameters` for two parties
+	 */
 	summands(shares: BigUint64Array): BigUint64Array {
 		if (this.#zeros !== undefined) return this.#zeros.of(shares);
 		throw new AlthingError("sharing.bad_parameters", "Two parties cannot open products of their shares.");
 	}
 
-	/** Bits that the integer of each set may have: their sum, and as much again, is below p. */
+	/** Returns the maximum bit length of each set's integer, such that twice their sum stays below p. */
 	#room(): number {
 		return this.#field.modulus.toString(2).length - 1 - Math.ceil(Math.log2(this.#sets));
 	}

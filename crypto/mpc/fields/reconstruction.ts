@@ -8,14 +8,14 @@ import type { Field } from "./field.ts";
 
 export interface Opened {
 	readonly secrets: BigUint64Array;
-	/** Places of whoever sent wrong shares. */
+	/** The indices of the parties that sent wrong shares. */
 	readonly wrong: readonly number[];
 }
 
 /**
- * @param shares by place, party i's at i + 1; undefined where there is none
- * @returns undefined where shares are wrong and it cannot be told which: more than (shares - degree - 1) / 2 of them.
- *   Wrong ones pass unnoticed with a probability below 2^-60.
+ * Reconstructs a shared vector. Wrong shares go undetected with probability below 2^-60.
+ * @param byPlace each party's shares (party i's point is i + 1), or undefined if missing
+ * @returns undefined if more than (shares - degree - 1) / 2 are wrong, so that they cannot be identified
  */
 export function reconstruct(
 	field: Field,
@@ -35,7 +35,7 @@ export function reconstruct(
 	const factors = parity(field, points, degree);
 	if (some.length === shares.length - 1 && field.combine(shares, factors).every((word) => word === 0n))
 		return { secrets, wrong: [] };
-	// One number of each party, a sum with weights that nobody else knows, stands for its whole vector.
+	// Compress each party's vector to one element, using secret random weights.
 	const weights = field.random(field.lengthOf(secrets));
 	const numbers = shares.map(
 		(share) => field.toIntegers(field.matmul(share, weights, 1, field.lengthOf(share), 1))[0] as bigint,
@@ -58,8 +58,9 @@ export function reconstruct(
 }
 
 /**
- * Factors with which the values at these points of every polynomial of that degree add up to zero, and others do not:
- * weights that give the value at zero of x times the polynomial, times a random one of the degree that is left.
+ * Returns a random parity check: factors whose inner product with the evaluations of any polynomial of this
+ * degree is zero. They are the Lagrange weights at zero, times x, times a random polynomial of the remaining
+ * degree.
  */
 function parity(field: Field, points: readonly number[], degree: number): bigint[] {
 	const free = points.length - degree - 1;
@@ -72,9 +73,9 @@ function parity(field: Field, points: readonly number[], degree: number): bigint
 }
 
 /**
- * Those values, by their indices, that do not lie on the polynomial of the others.
- * @param at the points that they are of: 1, 2, ... by default
- * @returns undefined where more than (values - degree - 1) / 2 do not
+ * Returns the indices of the values that are not on the polynomial through the others.
+ * @param at the evaluation points; 1, 2, ... by default
+ * @returns undefined if more than (values - degree - 1) / 2 are wrong
  */
 export function wrongValues(
 	field: Field,
@@ -83,8 +84,8 @@ export function wrongValues(
 	at: readonly number[] = values.map((_, i) => i + 1),
 ): readonly number[] | undefined {
 	const points = at.map(BigInt);
-	// Remainders of what is zero at all points by what has all values: the first one that is short enough is the
-	// polynomial looked for times one that is zero where values are wrong, which the cofactor is.
+	// Run the extended Euclidean algorithm on the vanishing and the interpolating polynomial. The first
+	// remainder of low enough degree is the message polynomial times the error locator, which is the cofactor.
 	let [previous, current] = [vanishing(field, points), interpolated(field, points, values)];
 	let [previousCofactor, cofactor] = [[], [1n]] as [bigint[], bigint[]];
 	while (2 * (current.length - 1) >= points.length + degree + 1) {
@@ -100,7 +101,7 @@ export function wrongValues(
 	return 2 * wrong.length <= points.length - degree - 1 ? wrong : undefined;
 }
 
-/** Polynomials have their lowest coefficient first and no zeros at the end, so that nothing is zero. */
+/** Coefficients, lowest first, without trailing zeros. The zero polynomial is empty. */
 type Polynomial = readonly bigint[];
 
 function valueAt({ modulus }: Field, polynomial: Polynomial, x: bigint): bigint {
@@ -117,7 +118,7 @@ function timesLinear({ modulus }: Field, polynomial: Polynomial, point: bigint):
 	return [0n, ...polynomial].map((coefficient, i) => (coefficient - point * (polynomial[i] ?? 0n)) % modulus);
 }
 
-/** Newton's: of least degree through all values. */
+/** Returns the lowest-degree polynomial through all values, by Newton interpolation. */
 function interpolated(field: Field, points: readonly bigint[], values: readonly bigint[]): bigint[] {
 	const p = field.modulus;
 	const differences = values.map((value) => value % p);
@@ -134,7 +135,7 @@ function interpolated(field: Field, points: readonly bigint[], values: readonly 
 	return trimmed(polynomial);
 }
 
-/** Quotient and rest. */
+/** Returns the quotient and remainder. */
 function divided(field: Field, dividend: Polynomial, divisor: Polynomial): [bigint[], bigint[]] {
 	const p = field.modulus;
 	const rest = [...dividend];

@@ -12,30 +12,33 @@
 import { AlthingError } from "../../error.ts";
 import { hashFields } from "../../primitives/hash.ts";
 
-/** Of 16 parties of whom 7 may be corrupt: a party then has 6,435 keys. Each party more doubles that. */
+/**
+ * The number of sets for 16 parties with 7 corrupt ones, where each party has 6,435 keys. Each extra party
+ * about doubles it.
+ */
 const MAX_SETS = 11_440;
 const KEY_BYTES = 32;
 const DOMAIN = "althing/set-keys/1";
 
 export interface Parties {
 	readonly parties: number;
-	/** Corrupt ones that learn nothing together: see {@link thresholdAmong}. */
+	/** The largest coalition that learns nothing; see {@link thresholdAmong}. */
 	readonly threshold: number;
-	/** The own place, from 0. */
+	/** This party's index, from 0. */
 	readonly party: number;
 }
 
 /**
- * How many parties may learn nothing together from their shares: fewer than half. Of two it is either one, who then must
- * come to products in another way than by opening them.
+ * Returns the privacy threshold: the largest minority of the parties. For two parties it is 1, and
+ * multiplication needs a separate protocol.
  */
 export function thresholdAmong(parties: number): number {
 	return parties === 2 ? 1 : Math.floor((parties - 1) / 2);
 }
 
 /**
- * The sets of parties - threshold places that a party is in, in an order that all parties know.
- * @throws AlthingError `sharing.bad_parameters` without an honest majority, or for too many sets
+ * Returns the sets of parties - threshold indices that contain `party`, in canonical order.
+ * @throws AlthingError `sharing.bad_parameters` without an honest majority, or if there are too many sets
  */
 export function setsWith(party: number, { parties, threshold }: Omit<Parties, "party">): number[][] {
 	if (!(threshold >= 0 && threshold <= thresholdAmong(parties)))
@@ -63,8 +66,8 @@ export function setsWith(party: number, { parties, threshold }: Omit<Parties, "p
 }
 
 /**
- * What another party has to get, secretly: 32 bytes for each set that both are in.
- * @param seed 32 fresh secret bytes, the same for all others; never used for another run
+ * Returns the secret contribution for another party: 32 bytes for each set that contains both.
+ * @param seed 32 fresh secret bytes, the same for all recipients and never reused
  */
 export function contributionTo(other: number, own: Parties, seed: Uint8Array): Uint8Array {
 	const sets = setsWith(own.party, own).filter((set) => set.includes(other));
@@ -74,14 +77,15 @@ export function contributionTo(other: number, own: Parties, seed: Uint8Array): U
 export interface SetKeys {
 	/** In the order of {@link setsWith}. */
 	readonly keys: readonly Uint8Array[];
-	/** By party 32 bytes that both have to find the same; the own one is empty. */
+	/** For each other party, a 32-byte value that both must agree on. This party's entry is empty. */
 	readonly checks: readonly Uint8Array[];
 }
 
 /**
- * @param received by party its contribution; the own one is ignored
- * @param context binds the session, and in it the attempt: keys of another one are others
- * @throws AlthingError `sharing.bad_contribution` with the party's place
+ * Derives this party's set keys and check values.
+ * @param received each party's contribution; this party's entry is ignored
+ * @param context binds the keys to one session and attempt
+ * @throws AlthingError `sharing.bad_contribution` with the party's index
  */
 export function agreeOnKeys(
 	own: Parties,

@@ -5,7 +5,7 @@ import type { Field } from "./field.ts";
 
 /** Bytes of each stream that are held at once. */
 const STREAM_BYTES = 8 * 2016;
-/** Of a weight that is handled at once, so that many streams can be added up before they are reduced. */
+/** Weights are split into digits of this size, so that many streams can be summed before reduction. */
 const DIGIT_BITS = 24n;
 
 export interface Weights {
@@ -18,16 +18,16 @@ export interface Weights {
 /** One sum over the streams. */
 export interface StreamSum {
 	readonly weights: Weights;
-	/** The bits that are taken of each element; all where left out. */
+	/** The bits of each element to use; all by default. */
 	readonly mask?: bigint;
 }
 
-/** A position in AES-256-CTR keystreams that only goes on: no part of them is used twice. */
+/** A set of AES-256-CTR keystreams that only advance, so no output is used twice. */
 export class WeightedStreams {
 	readonly #field: Field;
 	readonly #ciphers: readonly Cipheriv[];
 
-	/** @param keys 32 bytes each, for these streams alone */
+	/** @param keys 32 bytes each, used for nothing else */
 	constructor(field: Field, keys: readonly Uint8Array[]) {
 		this.#field = field;
 		this.#ciphers = keys.map((key) => createCipheriv("aes-256-ctr", key, new Uint8Array(16)));

@@ -19,8 +19,8 @@ export class ZeroSummands {
 	readonly #signs: Weights;
 
 	/**
-	 * @param keyWith of 32 bytes, that the own party and another one have alone; nothing else may come from it
-	 * @param context binds what is computed: never twice the same for the same keys
+	 * @param keyWith returns the 32-byte pairwise key with another party, which must be used for nothing else
+	 * @param context identifies the computation; never reuse it with the same keys
 	 */
 	constructor(field: Field, own: Parties, keyWith: (other: number) => Uint8Array, context: Uint8Array) {
 		const { party } = own;
@@ -39,9 +39,9 @@ export class ZeroSummands {
 	}
 
 	/**
-	 * @param shares of degree 2 threshold, or less
-	 * @returns what adds up to the shared vector over the first {@link openersOf} parties
-	 * @throws AlthingError `sharing.bad_parameters` for any other party: it sends nothing
+	 * Converts Shamir shares to rerandomized additive shares among the first {@link openersOf} parties.
+	 * @param shares of degree at most 2 * threshold
+	 * @throws AlthingError `sharing.bad_parameters` if this party is not one of them
 	 */
 	of(shares: BigUint64Array): BigUint64Array {
 		if (this.#weight === undefined)
@@ -56,7 +56,7 @@ export class ZeroSummands {
 	}
 }
 
-/** So many shares of a product determine it: the first parties send theirs. */
+/** Returns the number of shares that determine a product. The first this many parties send theirs. */
 export function openersOf({ threshold }: Pick<Parties, "threshold">): number {
 	return 2 * threshold + 1;
 }

@@ -48,41 +48,43 @@ import { PlaintextScaling } from "./plaintexts.ts";
 import { MAX_ELEMENTS } from "./residueKernel.ts";
 import { Residues } from "./residues.ts";
 
-/** The largest primes below 2^52 that are 1 modulo 2^14, so that plaintexts are vectors. */
+/** The largest primes below 2^52 that are 1 modulo 2^14, as slot encoding requires. */
 const PLAIN_PRIMES = [245759n, 688127n, 1048575n, 1228799n, 1540095n, 1835007n].map(
 	(less) => 2n ** 52n - less,
 );
 const DEGREE = 8192;
 const PRIME_BITS = [60, 60, 60, 38];
-/** Of a ciphertext that is sent to be multiplied; a reply has one less, and the last one is for keys alone. */
+/**
+ * The number of primes in a request ciphertext. A reply has one fewer, and the last prime is only for keys.
+ */
 const PRIMES = PRIME_BITS.length - 1;
-/** Products in a reply. */
+/** The maximum number of products in a reply. */
 const MAX_TERMS = 2 ** 16;
-/** Bits that their sum has more than two elements, and that the primes have more than that. */
+/** Headroom above a product of two elements: 16 bits for the sum, and 41 against wraparound. */
 const SPARE_BITS = 16 + 41;
 
-/** What SEAL writes beside the coefficients where a seed is in place of the second polynomial. */
+/** SEAL's serialization overhead when a seed replaces the second polynomial. */
 const SEEDED_HEADER_BYTES = 194;
 const POLYNOMIAL_BYTES = 8 * DEGREE;
-/** Before the ciphertexts: whose key they are under, and which of the stream they are. */
+/** Each message starts with a key identifier and a sequence number. */
 const KEY_BYTES = 16;
 const PREFIX_BYTES = KEY_BYTES + 4;
 
-/** Of a vector. */
+/** The number of elements in an encrypted vector. */
 export const SLOTS = MAX_ELEMENTS;
 
-/** What both sides need of the library for one prime. */
+/** The SEAL objects that both parties need for one prime. */
 interface Part {
 	readonly opened: Opened;
 	readonly encoder: BatchEncoder;
 	readonly evaluator: Evaluator;
 	readonly level: ParmsIdType;
 	readonly scaling: PlaintextScaling;
-	/** Nothing, which encrypts soonest. */
+	/** An empty plaintext, which is the fastest to encrypt. */
 	readonly zero: Plaintext;
 }
 
-/** Everything that is the same for all sessions; kept until the thread ends. */
+/** The session-independent parameters, which are kept until the thread ends. */
 export class ProductRing {
 	readonly field: Field;
 	readonly residues: Residues;
@@ -110,7 +112,7 @@ export class ProductRing {
 	}
 }
 
-/** Bytes of what the sides send each other. */
+/** The sizes in bytes of the protocol's messages. */
 export interface ProductSizes {
 	/** {@link KeyHolder.publicKeys}. */
 	readonly keys: number;
@@ -138,7 +140,7 @@ function parametersFor(plainModulus: bigint): Parameters {
 	return { securityBits: 128, degree: DEGREE, primeBits: PRIME_BITS, plainModulus };
 }
 
-/** One direction of ciphertexts under one key: each has its number, so that none is taken for another. */
+/** A one-way stream of ciphertexts under one key. Sequence numbers prevent mix-ups. */
 class Stream {
 	readonly #key: Uint8Array;
 	#next = 0;
@@ -154,8 +156,8 @@ class Stream {
 	}
 
 	/**
-	 * By prime.
-	 * @param primes of each ciphertext's modulus
+	 * Parses the next message into one ciphertext per plaintext prime.
+	 * @param primes the number of primes in each ciphertext's modulus
 	 * @throws AlthingError `encryption.malformed`, `encryption.foreign_key`, `encryption.out_of_order`
 	 */
 	read(message: Uint8Array, expectedBytes: number, { parts }: ProductRing, primes: number): Ciphertext[] {
@@ -185,13 +187,13 @@ class Stream {
 	}
 }
 
-/** Of one prime. */
+/** The keys for one plaintext prime. */
 interface SecretKeys {
 	readonly encryptor: Encryptor;
 	readonly decryptor: Decryptor;
 }
 
-/** Who encrypts. Its key lives in this object alone. */
+/** The party that encrypts. Its secret key exists only in this object. */
 export class KeyHolder {
 	readonly #ring: ProductRing;
 	readonly #keys: readonly SecretKeys[];
@@ -262,19 +264,19 @@ export class KeyHolder {
 		return residues.elements(numbers);
 	}
 
-	/** Gives back its memory, the keys' first of all. */
+	/** Frees the native memory, including the keys. */
 	free(): void {
 		for (const { encryptor, decryptor } of this.#keys) freeAll([encryptor, decryptor]);
 	}
 }
 
-/** Of a {@link KeyHolder}, by prime: ready for products. */
+/** A {@link KeyHolder}'s encrypted vector, with one ciphertext per prime, ready for multiplication. */
 export interface EncryptedFactor {
 	readonly ciphertexts: readonly Ciphertext[];
 	free(): void;
 }
 
-/** Who multiplies. */
+/** The party that multiplies. */
 export class Multiplier {
 	readonly #ring: ProductRing;
 	readonly #encryptors: readonly Encryptor[];
@@ -315,7 +317,10 @@ export class Multiplier {
 		return new ProductSum(this.#ring);
 	}
 
-	/** Masks a sum, which is used up. @returns what the holder gets, and the own shares */
+	/**
+	 * Masks and consumes a sum.
+	 * @returns the reply for the key holder, and this party's shares
+	 */
 	reply(sum: ProductSum): { readonly reply: Uint8Array; readonly shares: BigUint64Array } {
 		const { field, parts, residues } = this.#ring;
 		const masks = residues.random(SLOTS);
@@ -336,7 +341,7 @@ export class Multiplier {
 			scaling.add(bytes, mask);
 			scaling.flood(bytes);
 			covered.loadFromArray(context, bytes);
-			// The noise is as much smaller as the modulus is.
+			// Modulus switching shrinks the noise along with the modulus.
 			evaluator.cipherModSwitchToNextInplace(covered);
 			const reply = covered.saveToArray(seal.ComprModeType.none) as Uint8Array;
 			freeAll([covered, mask]);
@@ -351,7 +356,7 @@ export class Multiplier {
 	}
 }
 
-/** Products that are added up under encryption. */
+/** A homomorphically accumulated sum of products. */
 export class ProductSum {
 	readonly #ring: ProductRing;
 	#sums: (Ciphertext | undefined)[];
@@ -366,7 +371,7 @@ export class ProductSum {
 	add({ ciphertexts }: EncryptedFactor, elements: BigUint64Array): void {
 		if (++this.#terms > MAX_TERMS)
 			throw new AlthingError("encryption.too_long", `A reply can sum at most ${MAX_TERMS} products.`);
-		// The library refuses a product with nothing but zeros, which is no encryption.
+		// SEAL rejects a product with zero, which would be a transparent ciphertext.
 		if (elements.every((word) => word === 0n)) return;
 		const { parts, residues } = this.#ring;
 		const numbers = residues.of(elements);
@@ -390,7 +395,7 @@ export class ProductSum {
 		for (const sum of this.take()) sum?.delete();
 	}
 
-	/** By prime; undefined for zero. Whoever takes them frees them. */
+	/** Returns one ciphertext per prime, or undefined for zero. The caller must free them. */
 	take(): readonly (Ciphertext | undefined)[] {
 		const sums = this.#sums;
 		this.#sums = sums.map(() => undefined);
@@ -398,7 +403,7 @@ export class ProductSum {
 	}
 }
 
-/** The library takes no Buffer. */
+/** Returns a plain Uint8Array view, because SEAL does not accept a Buffer. */
 function part({ buffer, byteOffset }: Uint8Array, from: number, length: number): Uint8Array {
 	return new Uint8Array(buffer, byteOffset + from, length);
 }

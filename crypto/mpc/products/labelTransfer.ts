@@ -12,7 +12,7 @@ import { COLUMNS, receiveLabels, sendLabels } from "../circuits/transfer/correla
 
 const DOMAIN = "althing/label-batch/1";
 
-/** Who chooses. */
+/** The OT receiver, which chooses the bits. */
 export class LabelReceiver {
 	readonly #context: Uint8Array;
 	readonly #offer = new KeyOffer();
@@ -24,7 +24,7 @@ export class LabelReceiver {
 		this.#context = context;
 	}
 
-	/** To the other side, first of all. */
+	/** The first message to the sender. */
 	get offer(): Uint8Array {
 		return this.#offer.message;
 	}
@@ -44,10 +44,10 @@ export class LabelReceiver {
 	}
 }
 
-/** Who has both labels of each bit. */
+/** The OT sender, which has both labels of each bit. */
 export class LabelSender {
 	readonly #context: Uint8Array;
-	/** What the labels of a bit differ by: four words. */
+	/** The four-word offset between a bit's two labels. */
 	readonly difference = new Int32Array(randomBytes(LABEL_BYTES).buffer as ArrayBuffer);
 	#keys: readonly Uint8Array[] = [];
 	#batches = 0;
@@ -69,8 +69,8 @@ export class LabelSender {
 	}
 
 	/**
-	 * @param message of {@link LabelReceiver.choose} for so many bits
-	 * @returns the labels for 0
+	 * Returns the labels for 0.
+	 * @param message from {@link LabelReceiver.choose}, for `count` bits
 	 * @throws AlthingError `circuits.wrong_transfer`
 	 */
 	labels(message: Uint8Array, count: number): Int32Array {

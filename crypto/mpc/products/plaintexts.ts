@@ -39,8 +39,8 @@ export class PlaintextScaling {
 	}
 
 	/**
-	 * In place: q / t times the plaintext, rounded, or off by 2 at most.
-	 * @param ciphertext as saved, of the largest modulus
+	 * Adds round(q / t * plaintext) in place, with an error of at most 2.
+	 * @param ciphertext serialized, at the highest modulus level
 	 */
 	add(ciphertext: Uint8Array, plain: Plaintext): void {
 		const { kernel, residues } = residueKernel();
@@ -51,7 +51,7 @@ export class PlaintextScaling {
 		);
 	}
 
-	/** In place: uniform numbers below 2^125, which drown the noise of products. */
+	/** Adds uniform flooding noise below 2^125 in place. */
 	flood(ciphertext: Uint8Array): void {
 		const { kernel, elements } = residueKernel();
 		const noise = randomBytes(2 * POLYNOMIAL_BYTES);

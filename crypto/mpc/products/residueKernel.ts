@@ -22,7 +22,7 @@ interface Exports {
 	): void;
 }
 
-/** Elements that are worked on at once. */
+/** The maximum number of elements per call. */
 export const MAX_ELEMENTS = 8192;
 
 export interface ResidueKernel {
@@ -36,7 +36,7 @@ export interface ResidueKernel {
 
 let started: ResidueKernel | undefined;
 
-/** This thread's. */
+/** Returns this thread's kernel instance. */
 export function residueKernel(): ResidueKernel {
 	if (started !== undefined) return started;
 	const kernel = wasmInstance<Exports>(RESIDUES_KERNEL);

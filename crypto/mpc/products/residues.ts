@@ -9,18 +9,18 @@ import { randomBytes } from "../../primitives/random.ts";
 import type { Field } from "../fields/field.ts";
 import { MAX_ELEMENTS, residueKernel } from "./residueKernel.ts";
 
-/** A prime, with what it takes to find the integer again. */
+/** A prime with its CRT constants. */
 interface Part {
 	readonly prime: bigint;
 	readonly inverse: number;
-	/** Of the product of all others, modulo this one. */
+	/** The inverse of the product of all other primes, modulo this one. */
 	readonly factor: bigint;
 }
 
 export class Residues {
 	readonly #field: Field;
 	readonly #parts: readonly Part[];
-	/** What a scaled residue counts for in the sum, and a wrap. */
+	/** The weight of each scaled residue in the sum, followed by the weight of one wrap. */
 	readonly #weights: readonly bigint[];
 
 	/** @param primes below 2^52 */
@@ -35,7 +35,10 @@ export class Residues {
 		this.#weights = [...primes.map((prime) => product / prime), -product];
 	}
 
-	/** By prime. @param elements up to {@link MAX_ELEMENTS} */
+	/**
+	 * Returns the residues of the elements, by prime.
+	 * @param elements up to {@link MAX_ELEMENTS}
+	 */
 	of(elements: BigUint64Array): BigUint64Array<ArrayBuffer>[] {
 		const { kernel, elements: memory, residues } = residueKernel();
 		const count = this.#field.lengthOf(elements);
@@ -46,7 +49,7 @@ export class Residues {
 		});
 	}
 
-	/** Uniform, but for 2^-76 of the probability. */
+	/** Returns random residues, each within statistical distance 2^-76 of uniform. */
 	random(count: number): BigUint64Array<ArrayBuffer>[] {
 		const { kernel, elements: memory, residues } = residueKernel();
 		return this.#parts.map(({ prime, inverse }) => {
@@ -57,8 +60,8 @@ export class Residues {
 	}
 
 	/**
-	 * The integers that these are of, modulo the field's.
-	 * @param residues by prime: of masked numbers, since wraps of those that are near 0 cannot be counted
+	 * Reconstructs the integers and reduces them into the field.
+	 * @param residues by prime. The integers must be masked, because wraps cannot be counted near 0.
 	 */
 	elements(residues: readonly BigUint64Array[]): BigUint64Array {
 		const { kernel, elements: memory, residues: given, sums } = residueKernel();

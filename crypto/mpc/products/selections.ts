@@ -9,10 +9,10 @@
 import { LABEL_BYTES, LABEL_WORDS, LabelHash } from "../circuits/labelHash.ts";
 import type { Field } from "../fields/field.ts";
 
-/** By bit of an entry's number, lowest first: places of labels, one for each table. */
+/** For each index bit, lowest first, the position of each table's label. */
 export type TableIndex = readonly Int32Array[];
 
-/** Hashes of labels as field elements. Both sides ask for the same in the same order. */
+/** Hashes labels to field elements. Both parties must make the same calls in the same order. */
 class Covers {
 	readonly #field: Field;
 	readonly #hash: LabelHash;
@@ -23,7 +23,10 @@ class Covers {
 		this.#hash = new LabelHash(key);
 	}
 
-	/** Of one entry of each table. @param difference by bit of its number: what is added to the labels */
+	/**
+	 * Returns the mask for one entry of each table.
+	 * @param differences the offset to add to the labels, for each index bit
+	 */
 	of(labels: Int32Array, index: TableIndex, differences: readonly Int32Array[]): BigUint64Array {
 		const tables = (index[0] as Int32Array).length;
 		const cover = new Int32Array(tables * LABEL_WORDS);
@@ -40,7 +43,7 @@ class Covers {
 		return elements;
 	}
 
-	/** As long as elements are: the smaller field's take half a hash. */
+	/** Truncates hashes to the element size, which is half a hash for the smaller field. */
 	#bytesOf(cover: Int32Array): Uint8Array {
 		const words = 2 * this.#field.words;
 		if (words === LABEL_WORDS) return new Uint8Array(cover.buffer);
@@ -53,13 +56,13 @@ class Covers {
 
 const NO_DIFFERENCE = new Int32Array(LABEL_WORDS);
 
-/** Who has the tables, and both labels of each bit. */
+/** The party that holds the tables and both labels of each bit. */
 export class TableOwner {
 	readonly #field: Field;
 	readonly #covers: Covers;
 	readonly #difference: Int32Array;
 
-	/** @param key 16 bytes that nobody could choose, the same on both sides, for these two objects alone */
+	/** @param key 16 bytes that neither party chose, shared only with the matching {@link TableReader} */
 	constructor(field: Field, key: Uint8Array, difference: Int32Array) {
 		this.#field = field;
 		this.#covers = new Covers(field, key);
@@ -67,9 +70,10 @@ export class TableOwner {
 	}
 
 	/**
-	 * @param labels for 0
-	 * @param tables by number of the entry, one element for each table
-	 * @returns what the other side is to get, and the own shares
+	 * Masks the tables.
+	 * @param labels the labels for 0
+	 * @param tables for each entry index, one element per table
+	 * @returns the message for the reader, and this party's shares
 	 */
 	cover(
 		labels: Int32Array,
@@ -85,7 +89,7 @@ export class TableOwner {
 	}
 }
 
-/** Who chooses entries, and has the labels of its bits. */
+/** The party that selects entries, and holds the labels of its index bits. */
 export class TableReader {
 	readonly #field: Field;
 	readonly #covers: Covers;
@@ -117,7 +121,7 @@ export class TableReader {
 			const cover = this.#covers.of(labels, index, differences);
 			const entries = number === 0 ? cover : field.add(cover, covered[number - 1] as BigUint64Array);
 			const from = new Int32Array(entries.buffer, entries.byteOffset, into.length);
-			// All entries are looked at alike, whichever was chosen.
+			// Scan all entries, so that the access pattern does not depend on the choice.
 			for (let table = 0; table < tables; table++) {
 				let differs = 0;
 				for (let bit = 0; bit < index.length; bit++)

@@ -13,7 +13,7 @@ import {
 	wasmInstance,
 } from "../../kernels/wasmModule.ts";
 
-/** Of a point, which is a u coordinate or an element, and of a scalar; all little-endian. */
+/** The size of a little-endian u coordinate, group element or scalar. */
 export const POINT_BYTES = 32;
 const PAIR_BYTES = 2 * POINT_BYTES;
 
@@ -26,7 +26,7 @@ interface Kernel {
 	remainder(a: number, b: number, c: number): number;
 	multiply(pairs: number): void;
 	map(pairs: number): void;
-	/** 0 where one is no element, or the neutral one. */
+	/** Returns 0 if any input is invalid or the identity. */
 	multiplyElements(pairs: number): number;
 	/** Of 64 bytes each. */
 	mapElements(pairs: number): void;
@@ -41,10 +41,10 @@ export class Curve25519 {
 	}
 
 	/**
-	 * X25519.
-	 * @param scalar of which the highest bits are set and the lowest cleared
-	 * @param points any encodings; their highest bits do not count
-	 * @returns points in their order; zeros for one of small order, and then for others, too
+	 * Multiplies points with X25519.
+	 * @param scalar is clamped before use
+	 * @param points any encodings; the top bit is ignored
+	 * @returns the products in order. A small-order point yields zeros, and may zero other results too.
 	 */
 	multiply(scalar: Uint8Array, points: Uint8Array): Uint8Array {
 		const clamped = Uint8Array.from(scalar);
@@ -56,22 +56,24 @@ export class Curve25519 {
 	}
 
 	/**
-	 * Elligator 2 (RFC 9380, section 6.7.1).
-	 * @param hashes of which the highest bits do not count
-	 * @returns points on the curve itself, none on its twist, whose logarithms nobody knows
+	 * Maps hashes to the curve with Elligator 2 (RFC 9380, section 6.7.1).
+	 * @param hashes 32 bytes each; the top bit is ignored
+	 * @returns points on the curve, never its twist, with unknown discrete logarithms
 	 */
 	map(hashes: Uint8Array): Uint8Array {
 		return this.#inBatches(hashes, POINT_BYTES, BASE_POINT, (pairs) => this.#kernel.map(pairs));
 	}
 
 	/**
-	 * @param scalar even, below 2^255
-	 * @param elements of ristretto255, each below the field's prime and even as a number
-	 * @returns elements in their order, neutral for a multiple of l; undefined where one that is given is none, or neutral
-	 * @throws AlthingError `crypto.bad_value` for another scalar
+	 * Multiplies ristretto255 elements by a scalar.
+	 * @param scalar even and below 2^255
+	 * @param elements encodings that are even and below the field prime
+	 * @returns the products in order (the identity for a multiple of l), or undefined if any input is invalid
+	 *   or the identity
+	 * @throws AlthingError `crypto.bad_value` for any other scalar
 	 */
 	multiplyElements(scalar: Uint8Array, elements: Uint8Array): Uint8Array | undefined {
-		// The ladder would return a wrong product in silence.
+		// The ladder would silently return a wrong product.
 		if ((((scalar[0] ?? 0) & 1) | ((scalar[31] ?? 0) >> 7)) !== 0)
 			throw new AlthingError("crypto.bad_value", "The ladder requires an even scalar below 2^255.");
 		let areElements = 1;
@@ -83,7 +85,9 @@ export class Curve25519 {
 		return areElements === 1 ? products : undefined;
 	}
 
-	/** @param hashes of 64 bytes @returns elements of ristretto255 whose logarithms nobody knows (section 4.3.4) */
+	/**
+	 * Maps 64-byte hashes to ristretto255 elements with unknown discrete logarithms (RFC 9496, section 4.3.4).
+	 */
 	mapElements(hashes: Uint8Array): Uint8Array {
 		return this.#inBatches(hashes, 2 * POINT_BYTES, BASE_POINT, (pairs) => this.#kernel.mapElements(pairs));
 	}
@@ -93,7 +97,7 @@ export class Curve25519 {
 		if (scalar.length !== POINT_BYTES)
 			throw new AlthingError("crypto.bad_length", `A scalar has ${POINT_BYTES} bytes, not ${scalar.length}.`);
 		const { memory, scalarAt } = this.#kernel;
-		// All that follows the scalar is computed from it.
+		// All memory after the scalar is derived from it, and is wiped too.
 		const secret = new Uint8Array(memory.buffer, scalarAt.value);
 		secret.set(scalar);
 		scalar.fill(0);
@@ -104,7 +108,7 @@ export class Curve25519 {
 		}
 	}
 
-	/** @param other goes with the last one, which may have no other beside it */
+	/** @param other a valid input that pads an odd batch */
 	#inBatches(
 		inputs: Uint8Array,
 		inputBytes: number,
@@ -138,8 +142,8 @@ const GENERATOR = new Uint8Array(
 );
 
 /**
- * The builds that are right on this processor, the faster one first. It needs fused multiply-add, which nearly all
- * processors have had since 2013, but virtual machines may hide.
+ * Returns the builds that work on this processor, fastest first. The fast build needs fused multiply-add,
+ * which nearly all processors since 2013 have but virtual machines may hide.
  */
 export function curveBuilds(): readonly [WasmKernel, ...WasmKernel[]] {
 	const { remainder } = untestedInstance<Kernel>(CURVE25519_KERNEL.bytes);

@@ -30,7 +30,7 @@ export interface Arithmetic {
 	): void;
 }
 
-/** A decoded element, in the form that sums are made of. */
+/** A decoded element, precomputed for addition. */
 export type Addend = { readonly point: Uint8Array };
 
 const wasm = wasmInstance<Arithmetic>(EDWARDS25519_KERNEL);
@@ -44,7 +44,7 @@ const D = 3709570593466943934313808350875456518954211387984321901638878553308594
 const SQRT_M1 = 19681161376707505956807079304988542015446066515923890162744021073123829784752n;
 const INVSQRT_A_MINUS_D = 54469307008909316920995813868745141605393597292927456921205312896311721017578n;
 
-/** Places in the module's memory: constants, variables of this file, a point and an addend, and what sums take. */
+/** The kernel's memory layout: constants, temporaries, a point, an addend, and scratch space for sums. */
 const at = {
 	twiceD: 0,
 	zero: 48,
@@ -80,7 +80,10 @@ writeField(at.rootOfAMinusD, INVSQRT_A_MINUS_D);
 export const TWICE_D = new Uint8Array(wasm.memory.buffer).slice(at.twiceD, FIELD_BYTES);
 const NEUTRAL = decodeAddend(new Uint8Array(ELEMENT_BYTES)) as Addend;
 
-/** RFC 9496, section 4.3.1. @returns undefined for bytes that are no element; the neutral one is one */
+/**
+ * Decodes an element (RFC 9496, section 4.3.1).
+ * @returns undefined for an invalid encoding; the identity is valid
+ */
 export function decodeAddend(element: Element): Addend | undefined {
 	if (element.length !== ELEMENT_BYTES) return undefined;
 	const s = integerOf(element);
@@ -111,22 +114,23 @@ export function decodeAddend(element: Element): Addend | undefined {
 }
 
 /**
- * @param scalars one for each addend, from 0 and below the group's order; short ones cost less
- * @returns the encoded sum of the addends, each so many times; the neutral element for none
+ * Computes a multi-scalar multiplication.
+ * @param scalars one per addend, in [0, l); short ones are faster
+ * @returns the encoded sum, or the identity for empty input
  * @throws AlthingError `crypto.bad_length`, `crypto.bad_value`
  */
 export function sumOfMultiples(scalars: readonly bigint[], addends: readonly Addend[]): Element {
 	return addUp(scalars, addends) ? encodePoint() : new Uint8Array(ELEMENT_BYTES);
 }
 
-/** As {@link sumOfMultiples}, to be a part of another sum. */
+/** Like {@link sumOfMultiples}, but returns an addend for use in another sum. */
 export function partialSum(scalars: readonly bigint[], addends: readonly Addend[]): Addend {
 	if (!addUp(scalars, addends)) return NEUTRAL;
 	wasm.addendOf(at.addend, at.x);
 	return { point: new Uint8Array(wasm.memory.buffer).slice(at.addend, at.addend + POINT_BYTES) };
 }
 
-/** Leaves the sum at `at.x`. @returns false for none */
+/** Leaves the sum at `at.x`, or returns false if all scalars are zero. */
 function addUp(scalars: readonly bigint[], addends: readonly Addend[]): boolean {
 	requireScalars(scalars, addends.length);
 	const counted = scalars.flatMap((scalar, i) => (scalar === 0n ? [] : [i]));
@@ -160,12 +164,12 @@ export function requireScalars(scalars: readonly bigint[], elements: number): vo
 	throw new AlthingError("crypto.bad_value", "A scalar must be non-negative and below the group order.");
 }
 
-/** Digits of scalars with so many bits: one place more than bits fill, for the last carry. */
+/** Returns the number of digits in a scalar of `longest` bits, including room for the final carry. */
 export function placesOf(longest: number, bits: number): number {
 	return Math.floor(longest / bits) + 1;
 }
 
-/** Bits of a digit with which the fewest additions are made. */
+/** Returns the window size that minimizes additions. */
 function digitBits(count: number, longest: number): number {
 	let best = 2;
 	let least = Number.POSITIVE_INFINITY;
@@ -176,7 +180,7 @@ function digitBits(count: number, longest: number): number {
 	return best;
 }
 
-/** Signed digits, highest place first, a place after the other for all scalars. */
+/** Writes a scalar's signed digits into a digit-major matrix, most significant first. */
 export function writeDigits(
 	digits: Int16Array,
 	column: number,

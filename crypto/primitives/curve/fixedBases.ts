@@ -19,10 +19,13 @@ import {
 
 const BITS = 9;
 const PLACES = placesOf(253, BITS);
-/** More elements have no table. */
+/** No table is built for more bases than this. */
 const MAX_ELEMENTS = 1100;
 
-/** Places in the module's memory: what addends are made with, a point, the sum, buckets, the table, and digits behind it. */
+/**
+ * The kernel's memory layout: the curve constant, a point, the sum, the buckets, and the table followed by
+ * the digits.
+ */
 const at = { twiceD: 0, point: 1152, sum: 1344, buckets: 8192, table: 8192 + POINT_BYTES * 2 ** (BITS - 1) };
 
 export class FixedBases {

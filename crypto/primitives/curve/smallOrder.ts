@@ -13,8 +13,8 @@ const SMALL_ORDER = new Set([
 ]);
 
 /**
- * Whether 32 bytes are any encoding of one. Anybody can sign anything under such a key, so its owner could deny every
- * signature.
+ * Whether 32 bytes encode a small-order point. Anyone can forge signatures under such a key, so its owner
+ * could repudiate them all.
  */
 export function isSmallOrder(point: Uint8Array): boolean {
 	const y = new Uint8Array(point);

@@ -4,28 +4,35 @@
  */
 import { AlthingError } from "../../error.ts";
 
-/** Bins that a key may be in. */
+/** The number of candidate bins per key. */
 export const CHOICES = 3;
-/** 32-bit words of a key's hash. Its first half tells keys in a bin apart, the second one says which bins. */
+/**
+ * The number of 32-bit words in a key's hash. The first half identifies the key, and the second selects its
+ * bins.
+ */
 export const HASH_WORDS = 8;
 const FIRST_CHOICE = 4;
 /** A choice has a word of its own and this many bits of the last word: 32 bits are too uneven over 26 million bins. */
 const EXTRA_BITS = 10;
 
 /**
- * Keys do not fit if and only if some of them have fewer bins to choose from than they are (Hall 1935). With 1.3 bins a
- * key, and no fewer than these, that has a chance below 2^-40: the sum over all smallest such sets, in which each bin
- * is chosen by two keys at least (the test adds it up). The 1.27 of others is extrapolated from small tables.
+ * Placement fails exactly when some set of keys has fewer candidate bins than keys (Hall 1935). With 1.3 bins
+ * per key and this minimum size, the probability is below 2^-40. The test computes the union bound over all
+ * minimal such sets, in which every bin is chosen by at least two keys. The commonly used 1.27 is
+ * extrapolated from small tables.
  */
 const BINS_A_KEY = 1.3;
 const FEWEST_BINS = 16_384;
 
-/** Of a table for so many keys. */
+/** Returns the number of bins for this many keys. */
 export function binCount(keys: number): number {
 	return Math.max(FEWEST_BINS, Math.ceil(BINS_A_KEY * keys));
 }
 
-/** @param hashes of keys, as words @returns which of `bins` a key's choice is */
+/**
+ * Returns the bin for one of a key's choices.
+ * @param hashes the key hashes, as words
+ */
 export function binOf(hashes: Uint32Array, key: number, choice: number, bins: number): number {
 	const at = key * HASH_WORDS + FIRST_CHOICE;
 	const extra = ((hashes[at + CHOICES] as number) >>> (choice * EXTRA_BITS)) & (2 ** EXTRA_BITS - 1);
@@ -33,9 +40,10 @@ export function binOf(hashes: Uint32Array, key: number, choice: number, bins: nu
 }
 
 /**
- * @param hashes of different keys
- * @returns by bin: {@link CHOICES} times the key in it, and which of its choices the bin is; -1 where there is none
- * @throws AlthingError `psi.unplaced`, with a chance below 2^-40
+ * Builds the cuckoo table.
+ * @param hashes the hashes of distinct keys
+ * @returns for each bin, key * {@link CHOICES} + choice, or -1 if it is empty
+ * @throws AlthingError `psi.unplaced`, with probability below 2^-40
  */
 export function placedKeys(hashes: Uint32Array): Int32Array {
 	const keys = hashes.length / HASH_WORDS;
@@ -57,7 +65,7 @@ export function placedKeys(hashes: Uint32Array): Int32Array {
  * @param searchedFor by bin: the last key whose search reached it
  */
 function makeRoom(hashes: Uint32Array, table: Int32Array, searchedFor: Int32Array, key: number): void {
-	/** What would be in a bin, and by which other move it loses the one that it had. */
+	/** The candidate entries in search order, each with the move that displaces it. */
 	const moves: number[] = [];
 	const causes: number[] = [];
 	for (let choice = 0; choice < CHOICES; choice++) {
@@ -87,10 +95,10 @@ function makeRoom(hashes: Uint32Array, table: Int32Array, searchedFor: Int32Arra
 }
 
 /**
- * The same keys for whoever looks for them in all their bins.
- * @param bins of the other side's table
- * @param chunkBins that are looked at together
- * @returns {@link CHOICES} times each key and which choice it is, by chunks; `ends` says where each chunk ends
+ * Groups every candidate bin of the sender's keys by chunk.
+ * @param bins the size of the receiver's table
+ * @param chunkBins the number of bins per chunk
+ * @returns entries of the form key * {@link CHOICES} + choice, and the end offset of each chunk
  */
 export function entriesByChunk(
 	hashes: Uint32Array,

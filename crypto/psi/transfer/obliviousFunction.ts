@@ -20,31 +20,31 @@ import { binOf, CHOICES, HASH_WORDS } from "./bins.ts";
 import { BATCH_ROWS, batch, hashBatch, placeInBatch, ROW_WORDS, VALUE_WORDS } from "./rowHash.ts";
 
 /**
- * Bits of a code word, and pairs of keys. Two random words differ in fewer than 128 bits with a chance of 2^-83 (binomial
- * tail), and each of at most 20 million keys of the sender is held against the keys in three bins.
+ * The number of bits in a code word, and of base OTs. Two random code words differ in fewer than 128 bits
+ * with probability 2^-83 (binomial tail), and each of up to 20 million sender keys is compared in three bins.
  */
 export const COLUMNS = 32 * ROW_WORDS;
 export const KEY_BYTES = 32;
-/** Of the key for code words, which follows from the session. */
+/** The size of the code word key, which is derived from the session. */
 export const CODE_KEY_BYTES = 16;
-/** Bins whose functions are made together: a message of 983,040 bytes. */
+/** The number of bins per chunk, which gives messages of 983,040 bytes. */
 export const CHUNK_BINS = 16_384;
-/** Of the receiver's message, for a bin. */
+/** The size of the receiver's message per bin. */
 export const BIN_BYTES = 4 * ROW_WORDS;
 
-/** What both sides know beside their own secrets. */
+/** The inputs that both roles have. */
 interface Common {
 	readonly codeKey: Uint8Array;
-	/** Of own keys: see bins.ts. */
+	/** The hashes of this party's keys; see bins.ts. */
 	readonly hashes: Uint32Array;
 }
 
 /**
- * @property zeros of each pair of keys the first one, {@link KEY_BYTES} each
- * @property ones the second one
- * @property table of own keys: see `placedKeys`
- * @property fillerKey for code words of empty bins. They are the same each time a chunk is made: else the sender would see
- *   which bins are empty.
+ * @property zeros the first key of each pair, {@link KEY_BYTES} each
+ * @property ones the second key of each pair
+ * @property table the cuckoo table, from `placedKeys`
+ * @property fillerKey derives the code words of empty bins. They must not change when a chunk is recomputed,
+ *   or the sender would see which bins are empty.
  */
 export interface ReceiverSide extends Common {
 	readonly zeros: Uint8Array;
@@ -54,8 +54,9 @@ export interface ReceiverSide extends Common {
 }
 
 /**
- * The receiver's message about a chunk of bins.
- * @param values takes the function's value of each key there, {@link VALUE_WORDS} words at its place
+ * Returns the receiver's message for one chunk of bins.
+ * @param values receives the OPRF value of each key in the chunk, {@link VALUE_WORDS} words at the key's
+ *   index
  */
 export function chooseInBins(
 	{ codeKey, hashes, zeros, ones, table, fillerKey }: ReceiverSide,
@@ -100,9 +101,9 @@ export function chooseInBins(
 }
 
 /**
- * @property keys one of each pair, {@link KEY_BYTES} each
- * @property secret {@link COLUMNS} bits, which say of each whether it is the second one
- * @property bins of the receiver's table
+ * @property keys one key of each pair, {@link KEY_BYTES} each
+ * @property secret the {@link COLUMNS} choice bits
+ * @property bins the size of the receiver's table
  */
 export interface SenderSide extends Common {
 	readonly keys: Uint8Array;
@@ -111,10 +112,10 @@ export interface SenderSide extends Common {
 }
 
 /**
- * The function's values of the sender's keys, in a chunk of bins.
- * @param received the receiver's message about it
- * @param entries of `entriesByChunk`: {@link CHOICES} times a key, and which of its choices is in the chunk
- * @param values takes them, {@link VALUE_WORDS} words for each entry
+ * Evaluates the OPRF on the sender's keys in one chunk of bins.
+ * @param received the receiver's message for the chunk
+ * @param entries the chunk's entries, from `entriesByChunk`
+ * @param values receives {@link VALUE_WORDS} words per entry
  */
 export function valuesInBins(
 	{ codeKey, hashes, keys, secret, bins }: SenderSide,

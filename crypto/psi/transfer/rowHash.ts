@@ -31,7 +31,7 @@ export function placeInBatch(row: number): number {
 	return (row >> 2) * GROUP_WORDS + (row & 3);
 }
 
-/** Puts the first {@link VALUE_WORDS} words of their hashes in place of so many messages. */
+/** Replaces the first `rows` messages with the first {@link VALUE_WORDS} words of their hashes. */
 export function hashBatch(rows: number): void {
 	wasm.hashGroups(Math.ceil(rows / 4));
 }

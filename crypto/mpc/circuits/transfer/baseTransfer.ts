@@ -19,13 +19,16 @@ import {
 
 export type KeyPair = readonly [Uint8Array, Uint8Array];
 
-/** The side that has the pairs. */
+/** The base OT sender, which obtains both keys of each pair. */
 export class KeyOffer {
 	readonly #secret: Scalar;
-	/** To whom chooses: 32 bytes. */
+	/** The 32-byte first message to the receiver. */
 	readonly message: Element;
 
-	/** @param secret of one offer alone: a second object goes on with it, say on another thread */
+	/**
+	 * @param secret unique to one offer; pass it again only to continue that offer, for example on another
+	 *   thread
+	 */
 	constructor(secret: Scalar = randomScalar()) {
 		this.#secret = secret;
 		this.message = multiplyBase(secret);
@@ -49,7 +52,7 @@ export class KeyOffer {
 }
 
 /**
- * The side that chooses.
+ * The base OT receiver.
  * @param choices 0 or 1 for each pair
  * @throws AlthingError `circuits.wrong_transfer`
  */
@@ -64,7 +67,7 @@ export function chooseKeys(
 		const secret = randomScalar();
 		const zero = multiplyBase(secret);
 		const one = addElements(zero, offered);
-		// Both are made, and neither is looked up by what was chosen.
+		// Compute both and select in constant time.
 		const chosen = zero.map((byte, at) => byte ^ ((byte ^ (one[at] as number)) & -choice));
 		answer.set(chosen, i * ELEMENT_BYTES);
 		return derivedKey(context, i, offered, chosen, multiply(secret, offered));

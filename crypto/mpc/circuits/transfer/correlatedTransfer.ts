@@ -17,7 +17,7 @@ import { LABEL_WORDS } from "../labelHash.ts";
 import type { KeyPair } from "./baseTransfer.ts";
 import { rowsFromColumns } from "./transposition.ts";
 
-/** Keys that an extension starts from, and bits of a label. */
+/** The number of base OTs, which equals the bits in a label. */
 export const COLUMNS = 128;
 
 /** 32-bit words of a hash, and of what masks it. */
@@ -28,16 +28,16 @@ function columnWords(count: number): number {
 	return Math.ceil(count / 32) + HASH_WORDS;
 }
 
-/** Of the receiver's message for so many bits. */
+/** Returns the size of the receiver's message for `count` choice bits. */
 export function choicesBytes(count: number): number {
 	return 4 * (COLUMNS * columnWords(count) + (1 + COLUMNS) * HASH_WORDS);
 }
 
 /**
  * The receiver's side.
- * @param pairs {@link COLUMNS}, of which the sender knows one each
- * @param choices its bits, 0 or 1
- * @returns the message to the sender, and the labels of the bits
+ * @param pairs {@link COLUMNS} key pairs, of which the sender knows one key each
+ * @param choices 0 or 1 each
+ * @returns the message to the sender, and the label of each choice
  */
 export function receiveLabels(
 	context: Uint8Array,
@@ -70,10 +70,10 @@ export function receiveLabels(
 
 /**
  * The sender's side.
- * @param difference what each label and its counterpart differ in; its bits chose the keys
- * @param keys {@link COLUMNS}
- * @returns the labels for 0 of so many bits
- * @throws AlthingError `circuits.wrong_transfer` when the receiver did not put the same bits everywhere
+ * @param difference the secret offset, whose bits were the base OT choices
+ * @param keys the {@link COLUMNS} chosen keys
+ * @returns `count` labels for 0
+ * @throws AlthingError `circuits.wrong_transfer` if the consistency check fails
  */
 export function sendLabels(
 	context: Uint8Array,
@@ -111,16 +111,16 @@ function keystream(key: Uint8Array, words: number): Int32Array {
 	return stream;
 }
 
-/** Nobody who sends the columns can know it before. */
+/** The key depends on the columns, so the receiver cannot know it before fixing them. */
 function hashKey(context: Uint8Array, sent: Int32Array): KeyObject {
 	const digest = sha256(new Uint8Array(sent.buffer, sent.byteOffset, sent.byteLength));
 	return createSecretKey(hashFields("althing/transfer-check/2", context, digest).subarray(0, 16));
 }
 
 /**
- * GHASH (NIST SP 800-38D) of each column but for its last words, which are added to it. It comes from the tag that AES-GCM
- * has for a text without a message; the tag of zeros takes away what does not depend on the text. Two columns have the same
- * one with a chance of 2^-128 for each of their blocks.
+ * Returns the GHASH (NIST SP 800-38D) of each column, masked with the column's last words. GHASH is obtained
+ * as the AES-GCM tag of associated data, XORed with the tag of zeros to cancel the constant term. Two columns
+ * collide with probability 2^-128 per block.
  */
 function columnHashes(key: KeyObject, columns: Int32Array, words: number): Int32Array {
 	const tagOf = (text: Int32Array) => {
@@ -140,7 +140,7 @@ function columnHashes(key: KeyObject, columns: Int32Array, words: number): Int32
 	return hashes;
 }
 
-/** Nothing is encrypted. */
+/** A fixed nonce is safe here, because nothing is encrypted. */
 const NONCE = new Uint8Array(12);
 
 function inconsistent(): AlthingError {

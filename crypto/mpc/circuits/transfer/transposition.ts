@@ -10,7 +10,7 @@ const wasm = wasmInstance<{
 	readonly columnBytes: WasmGlobal;
 	transpose(parts: number): void;
 }>(TRANSPOSITION_KERNEL);
-/** Of each column, that go at a time. */
+/** Words of each column that are processed per call. */
 const PIECE_WORDS = wasm.columnBytes.value / 4;
 const MAX_COLUMNS = 512;
 const [columnsAt, rowsAt] = [wasm.columnsAt, wasm.rowsAt].map(
@@ -18,9 +18,9 @@ const [columnsAt, rowsAt] = [wasm.columnsAt, wasm.rowsAt].map(
 ) as [Int32Array, Int32Array];
 
 /**
- * @param columns one after the other, each of `words` 32-bit words
- * @param count of columns, a multiple of 32 up to {@link MAX_COLUMNS}
- * @returns 32 rows for each word of a column, of a bit for each column
+ * @param columns consecutive columns of `words` 32-bit words each
+ * @param count the number of columns, a multiple of 32 up to {@link MAX_COLUMNS}
+ * @returns 32 * `words` rows of `count` bits
  */
 export function rowsFromColumns(columns: Int32Array, words: number, count: number): Int32Array {
 	const rows = new Int32Array(count * words);
