@@ -21,9 +21,11 @@ export class KeyChecks {
 	}
 
 	/**
-	 * How a job reads the keys. An admin has the files anyway, and sees examples. A privacy officer sees counts and shapes,
-	 * and only for a proposed job: with rules of one's own choice, exact counts answer queries about single records.
-	 * @returns undefined for other roles, for which nothing is read, and if the job compares no keys of this organization
+	 * Reports how a job would parse the keys. An admin has the files anyway, and sees examples. A privacy
+	 * officer sees only counts and formats, and only for a proposed job: with freely chosen rules, exact counts
+	 * would answer queries about individual records.
+	 * @returns undefined, without reading anything, for other roles or if the job compares none of this
+	 *   organization's keys
 	 * @throws AlthingError `data.*`
 	 */
 	async report(spec: ResolvedSpecification, role: Role, isProposed: boolean): Promise<KeyReport | undefined> {

@@ -55,7 +55,7 @@ interface CountedJob {
 	readonly spec: { readonly data: { readonly set: string } };
 }
 
-/** What is known so far of another organization's list of keys. */
+/** Another organization's list of keys, as far as it has arrived. */
 export interface QueriedList {
 	/**
 	 * Identifies one answer to the list. Every new answer is counted, because the list may hold different keys.

@@ -123,9 +123,9 @@ export class RoundCharges {
 	}
 
 	/**
-	 * As {@link finalise}, for protocols that open at most one attempt at a round. All other attempts are refunded;
-	 * none is while the opened one is unknown.
-	 * @returns the charges that became final now
+	 * Like {@link finalise}, for protocols that unmask at most one attempt per round. Refunds all other
+	 * attempts, but only if the unmasked one is known.
+	 * @returns the charges that became final
 	 */
 	async settle(jobId: string, decided: SettledRound): Promise<readonly ChargeView[]> {
 		const { budgets } = this.#options;

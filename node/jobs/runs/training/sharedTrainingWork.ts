@@ -156,8 +156,8 @@ export class SharedTrainingWork {
 	}
 
 	/**
-	 * The round is over: the charges for this site's part are final. Earlier attempts stay charged, because a round has
-	 * several stages, and one of them may have opened a contribution from before a restart.
+	 * Finalizes this node's charges for a completed round. Earlier attempts stay charged, because one of a
+	 * round's stages may have revealed a contribution from before a restart.
 	 */
 	settle(jobId: string, settled: SettledRound): Promise<readonly ChargeView[]> {
 		this.#trainings.get(jobId)?.contributions.delete(settled.round);
