@@ -12,7 +12,7 @@ import { tableOf } from "../../src/techniques/trees/job/table.ts";
 import { TREE_KINDS } from "../../src/techniques/trees/job/treeJob.ts";
 import { initialTreeState } from "../../src/techniques/trees/rounds/schedule.ts";
 import { applySum, Contributor } from "../../src/techniques/trees/rounds/treeRound.ts";
-import { decodeTreeState, encodeTreeState } from "../../src/techniques/trees/rounds/treeState.ts";
+import { decodeTreeState, encodeTreeState } from "../../src/techniques/trees/state/treeState.ts";
 import { trees } from "../../src/techniques/trees/technique.ts";
 import type { Bench } from "../bench.ts";
 

@@ -10,7 +10,7 @@ import { type Table, tableOf } from "../../../src/techniques/trees/job/table.ts"
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import { Examples } from "../../../src/techniques/trees/rounds/examples.ts";
 import { RoundSums } from "../../../src/techniques/trees/rounds/roundSums.ts";
-import { decodeTreeState } from "../../../src/techniques/trees/rounds/treeState.ts";
+import { decodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 

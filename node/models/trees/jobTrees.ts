@@ -6,7 +6,7 @@
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
-import { summaryIn } from "../../../src/techniques/trees/rounds/treeState.ts";
+import { summaryIn } from "../../../src/techniques/trees/state/treeState.ts";
 import { fittingFormat, treeFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";

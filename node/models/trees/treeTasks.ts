@@ -15,7 +15,7 @@ import { exportTreesOnnx } from "../../../src/techniques/trees/formats/onnx.ts";
 import { exportXgboost } from "../../../src/techniques/trees/formats/xgboost.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import { leavesOf, predict, type TreeModel } from "../../../src/techniques/trees/model/treeModel.ts";
-import { modelIn, summaryIn } from "../../../src/techniques/trees/rounds/treeState.ts";
+import { modelIn, summaryIn } from "../../../src/techniques/trees/state/treeState.ts";
 import { treeFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";

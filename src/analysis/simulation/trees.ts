@@ -16,7 +16,7 @@ import { initialTreeState } from "../../techniques/trees/rounds/schedule.ts";
 import { planTrees } from "../../techniques/trees/rounds/treePlan.ts";
 import { applySum, Contributor } from "../../techniques/trees/rounds/treeRound.ts";
 import { TreeSite } from "../../techniques/trees/rounds/treeSite.ts";
-import { decodeTreeState, encodeTreeState, modelIn } from "../../techniques/trees/rounds/treeState.ts";
+import { decodeTreeState, encodeTreeState, modelIn } from "../../techniques/trees/state/treeState.ts";
 
 /**
  * @param sites each participant's encoded records

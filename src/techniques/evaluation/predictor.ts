@@ -6,7 +6,7 @@ import type { ResolvedJobSpec } from "../training/job/jobSpec.ts";
 import { modelOf } from "../training/plan/plan.ts";
 import type { ResolvedTreeJob } from "../trees/job/treeJob.ts";
 import { predict } from "../trees/model/treeModel.ts";
-import { modelIn } from "../trees/rounds/treeState.ts";
+import { modelIn } from "../trees/state/treeState.ts";
 
 /** A model as plain data for a worker thread: a network's parameters or an encoded tree state. */
 export type PortableModel =

@@ -43,7 +43,7 @@ import {
 	type TreePlan,
 	totalCharges,
 } from "./rounds/treePlan.ts";
-import { encodeTreeState } from "./rounds/treeState.ts";
+import { encodeTreeState } from "./state/treeState.ts";
 
 /** Of a round's vector: 32 MiB. */
 const MAX_COORDINATES = 2 ** 23;

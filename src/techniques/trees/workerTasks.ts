@@ -9,7 +9,7 @@ import type { ResolvedTreeJob } from "./job/treeJob.ts";
 import type { TreePlan } from "./rounds/treePlan.ts";
 import { applySum, Contributor } from "./rounds/treeRound.ts";
 import { TreeSite } from "./rounds/treeSite.ts";
-import { decodeTreeState } from "./rounds/treeState.ts";
+import { decodeTreeState } from "./state/treeState.ts";
 
 type Job = LocalJob<ResolvedTreeJob, TreePlan>;
 

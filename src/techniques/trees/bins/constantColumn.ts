@@ -3,8 +3,8 @@
  * such a column in empty bins. Their scores are pure noise too, and the product of the two would look like
  * feature importance.
  */
-import { sumOf } from "../rounds/step.ts";
-import type { Probe } from "../rounds/treeState.ts";
+import { sumOf } from "../state/step.ts";
+import type { Probe } from "../state/treeState.ts";
 
 /** Standard deviations of its noise that the share outside the most frequent bin may reach. */
 const DOUBT = 2.5;

@@ -2,8 +2,8 @@
 
 import type { Bounds } from "../../../data/features/featureColumns.ts";
 import { edgesUpTo } from "../model/treeModel.ts";
-import { startsOf, sumOf } from "../rounds/step.ts";
-import type { Probe } from "../rounds/treeState.ts";
+import { startsOf, sumOf } from "../state/step.ts";
+import type { Probe } from "../state/treeState.ts";
 
 /** A distribution function that is linear between its points; both lists ascend. */
 export interface Distribution {

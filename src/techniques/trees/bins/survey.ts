@@ -6,8 +6,8 @@
 
 import { type Column, edgesWithin, type OrderedColumn, type Table } from "../job/table.ts";
 import { type ColumnBins, edgesUpTo } from "../model/treeModel.ts";
-import { type Step, type StepSize, startsOf, sumOf } from "../rounds/step.ts";
-import type { Probe, Surveyed, TreeState } from "../rounds/treeState.ts";
+import { type Step, type StepSize, startsOf, sumOf } from "../state/step.ts";
+import type { Probe, Surveyed, TreeState } from "../state/treeState.ts";
 import { leastAlike } from "./binnedRecords.ts";
 import { categoryShares, orderedShares } from "./constantColumn.ts";
 import { evenEdges, fitDistribution, quantileOf, sharesBetween, sharesOf, spreadOf } from "./distribution.ts";

@@ -5,9 +5,9 @@
  */
 import type { Table } from "../job/table.ts";
 import { leavesOf, mapLeaves, type Tree } from "../model/treeModel.ts";
-import type { Step } from "../rounds/step.ts";
-import { NEWTON_FACTOR } from "../rounds/step.ts";
-import { type Bud, type TreeState, withTree } from "../rounds/treeState.ts";
+import type { Step } from "../state/step.ts";
+import { NEWTON_FACTOR } from "../state/step.ts";
+import { type Bud, type TreeState, withTree } from "../state/treeState.ts";
 import { type GrowthSums, growthSums, type MeasuredBud } from "./growthSums.ts";
 import { type LeafSums, withValues } from "./leaves.ts";
 import type { Shape } from "./shape.ts";

@@ -5,8 +5,8 @@
 import { cutAxis, wholeAxis } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import { type Axis, leafOf, mapLeaves, type Tree } from "../model/treeModel.ts";
-import { type Draw, drawsOf, onGrid, type Step, stratified, sumOf, sumOfSquares } from "../rounds/step.ts";
-import type { Bud, TreeState } from "../rounds/treeState.ts";
+import { type Draw, drawsOf, onGrid, type Step, stratified, sumOf, sumOfSquares } from "../state/step.ts";
+import type { Bud, TreeState } from "../state/treeState.ts";
 import type { Shape } from "./shape.ts";
 
 /** [cells, outputs + 1] from `start` on: residuals, and weight. */

@@ -2,7 +2,7 @@
 import { largest } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import type { TreeJob } from "../job/treeJob.ts";
-import { type StepSize, sumOf } from "../rounds/step.ts";
+import { type StepSize, sumOf } from "../state/step.ts";
 
 export type BoostedTrees = Extract<TreeJob["model"], { kind: "boosted_trees" }>;
 

@@ -2,7 +2,7 @@
 
 import type { Column } from "../job/table.ts";
 import type { Axis } from "../model/treeModel.ts";
-import type { Candidate } from "../rounds/treeState.ts";
+import type { Candidate } from "../state/treeState.ts";
 
 export interface SplitRules {
 	/** Added to the weight of either side. */

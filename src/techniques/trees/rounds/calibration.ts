@@ -4,8 +4,8 @@
  * and a factor for the log-odds, by Newton steps on unclipped residuals.
  */
 import type { Table } from "../job/table.ts";
-import { NEWTON_FACTOR, onGrid, type Step, type StepSize } from "./step.ts";
-import type { TreeState } from "./treeState.ts";
+import { NEWTON_FACTOR, onGrid, type Step, type StepSize } from "../state/step.ts";
+import type { TreeState } from "../state/treeState.ts";
 
 export const CALIBRATION_SIZE: StepSize = { length: 5, touched: 5 };
 /** Of the job's rounds. */

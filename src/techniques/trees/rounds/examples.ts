@@ -11,8 +11,8 @@ import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
 import { binned } from "../bins/binnedRecords.ts";
 import type { Table } from "../job/table.ts";
 import { addScores, applyLink } from "../model/treeModel.ts";
-import { type Example, NEWTON_FACTOR, onGrid, type Step, sumOfSquares } from "./step.ts";
-import { decodeTree, type TreeState } from "./treeState.ts";
+import { type Example, NEWTON_FACTOR, onGrid, type Step, sumOfSquares } from "../state/step.ts";
+import { decodeTree, type TreeState } from "../state/treeState.ts";
 
 /** Records with their bins and scores, which are kept from round to round as far as they stay the same. */
 export class Examples {

@@ -7,11 +7,11 @@ import { reportsLosses } from "../../../jobs/keys/selectionChoice.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
 import type { Table } from "../job/table.ts";
+import type { Step } from "../state/step.ts";
+import type { TreeState } from "../state/treeState.ts";
 import type { Examples } from "./examples.ts";
 import { evaluates, stepOf } from "./schedule.ts";
-import type { Step } from "./step.ts";
 import { FIGURES } from "./treePlan.ts";
-import type { TreeState } from "./treeState.ts";
 
 export class RoundSums {
 	/** Whether the round takes the training records: all but the final evaluation do. */

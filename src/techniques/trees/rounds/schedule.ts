@@ -7,12 +7,12 @@ import { surveySize, surveyStep, unsurveyed } from "../bins/survey.ts";
 import { growthStep } from "../growth/growth.ts";
 import { growthSize, shapeOf } from "../growth/shape.ts";
 import type { Table } from "../job/table.ts";
+import { type Step, type StepSize, sumOf } from "../state/step.ts";
+import type { TreeState } from "../state/treeState.ts";
 import { cycleSize, cycleStep } from "../terms/cycle.ts";
 import { isSearching, pairSearchSize, pairSearchStep, pairsSought } from "../terms/pairSearch.ts";
 import { PAIR_CELLS } from "../terms/terms.ts";
 import { CALIBRATION_SIZE, calibrationStep, isCalibrating } from "./calibration.ts";
-import { type Step, type StepSize, sumOf } from "./step.ts";
-import type { TreeState } from "./treeState.ts";
 
 /** @param beacon of the job's start */
 export function initialTreeState(table: Table, beacon: Uint8Array): TreeState {

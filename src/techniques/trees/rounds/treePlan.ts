@@ -28,7 +28,7 @@ import { largestSample } from "../../training/plan/recordReach.ts";
 import { tableOf } from "../job/table.ts";
 import type { ResolvedTreeJob } from "../job/treeJob.ts";
 import { evaluates, largestStep } from "../rounds/schedule.ts";
-import type { StepSize } from "../rounds/step.ts";
+import type { StepSize } from "../state/step.ts";
 
 export interface PartPlan {
 	readonly length: number;

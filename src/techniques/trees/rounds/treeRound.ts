@@ -11,10 +11,10 @@ import { LOSS_BOUND, metricsOf } from "../../training/evaluation/metrics.ts";
 import { noisedReport } from "../../training/plan/lossReports.ts";
 import { errorOf, largestErrorOf } from "../../training/release/labelUnit.ts";
 import type { Table } from "../job/table.ts";
+import { sumOfSquares } from "../state/step.ts";
+import { encodeTreeState, type TreeState } from "../state/treeState.ts";
 import { evaluates, stepOf } from "./schedule.ts";
-import { sumOfSquares } from "./step.ts";
 import { FIGURES, MODULUS_BITS, type PartPlan, protectsOrganizations, type TreePlan } from "./treePlan.ts";
-import { encodeTreeState, type TreeState } from "./treeState.ts";
 
 /** With unit client nobody knows numbers of records: an organization's vector counts as that of so many. */
 const RECORDS_OF_ORGANIZATION = 1000;

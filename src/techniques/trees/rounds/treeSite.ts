@@ -1,9 +1,9 @@
 /** A participant whose records are in memory. */
 import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import type { Table } from "../job/table.ts";
+import type { TreeState } from "../state/treeState.ts";
 import { Examples } from "./examples.ts";
 import { RoundSums } from "./roundSums.ts";
-import type { TreeState } from "./treeState.ts";
 
 export class TreeSite {
 	/** What it keeps between rounds, beside the records. */

@@ -4,8 +4,8 @@
  */
 import type { Table } from "../job/table.ts";
 import { cellOf } from "../model/treeModel.ts";
-import { onGrid, type Step, startsOf, sumOfSquares } from "../rounds/step.ts";
-import type { TreeState } from "../rounds/treeState.ts";
+import { onGrid, type Step, startsOf, sumOfSquares } from "../state/step.ts";
+import type { TreeState } from "../state/treeState.ts";
 import { type Contrasts, squaredReach } from "./contrasts.ts";
 
 export interface ContrastSums extends Omit<Step, "next"> {

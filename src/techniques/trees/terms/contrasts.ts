@@ -5,7 +5,7 @@
 import { cellShares } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import type { Axis, ColumnBins } from "../model/treeModel.ts";
-import { type Draw, startsOf, stratified, sumOf } from "../rounds/step.ts";
+import { type Draw, startsOf, stratified, sumOf } from "../state/step.ts";
 
 export interface Contrasts {
 	readonly axes: readonly Axis[];

@@ -4,8 +4,8 @@
  * momentum, so that a cycle takes one round.
  */
 import type { Table } from "../job/table.ts";
-import { drawsOf, type Step, type StepSize, sumOf, sumOfSquares } from "../rounds/step.ts";
-import type { MovingTerm, TreeState } from "../rounds/treeState.ts";
+import { drawsOf, type Step, type StepSize, sumOf, sumOfSquares } from "../state/step.ts";
+import type { MovingTerm, TreeState } from "../state/treeState.ts";
 import { contrastSums } from "./contrastSums.ts";
 import { type Contrasts, contrastsOf, mostContrasts, normalized } from "./contrasts.ts";
 import { pairsSought } from "./pairSearch.ts";

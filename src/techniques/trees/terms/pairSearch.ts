@@ -4,8 +4,8 @@
  */
 import { coarseAxis, largest } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
-import { drawsOf, type Step, type StepSize, sumOf, sumOfSquares } from "../rounds/step.ts";
-import type { TreeState } from "../rounds/treeState.ts";
+import { drawsOf, type Step, type StepSize, sumOf, sumOfSquares } from "../state/step.ts";
+import type { TreeState } from "../state/treeState.ts";
 import { contrastSums } from "./contrastSums.ts";
 import { contrastsOf, mostContrasts, normalized } from "./contrasts.ts";
 import { flatTerm, strengthOf, termsOf } from "./terms.ts";

@@ -2,8 +2,8 @@
 import { cellShares, coarseAxis, wholeAxis } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import type { ColumnBins, Term } from "../model/treeModel.ts";
-import { sumOfSquares } from "../rounds/step.ts";
-import type { MovingTerm, TreeState } from "../rounds/treeState.ts";
+import { sumOfSquares } from "../state/step.ts";
+import type { MovingTerm, TreeState } from "../state/treeState.ts";
 
 /** Along each column of a pair, beside the cell for the rest. */
 export const PAIR_CELLS = 16;

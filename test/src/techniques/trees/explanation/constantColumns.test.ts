@@ -9,8 +9,8 @@ import {
 } from "../../../../../src/techniques/trees/bins/distribution.ts";
 import { explain } from "../../../../../src/techniques/trees/explanation/effects.ts";
 import { predict } from "../../../../../src/techniques/trees/model/treeModel.ts";
-import { sumOf } from "../../../../../src/techniques/trees/rounds/step.ts";
-import type { Probe } from "../../../../../src/techniques/trees/rounds/treeState.ts";
+import { sumOf } from "../../../../../src/techniques/trees/state/step.ts";
+import type { Probe } from "../../../../../src/techniques/trees/state/treeState.ts";
 import { seededRandomForTests } from "../../../../../testnet/simulate/seededRandom.ts";
 import { seededWordsForTests } from "../../../privacy/seededWordsForTests.ts";
 import { BEACON, PRIVATE, treeJob, WHO } from "../training/treeJobs.ts";

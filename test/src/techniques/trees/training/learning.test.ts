@@ -10,9 +10,9 @@ import {
 	predict,
 	type Tree,
 } from "../../../../../src/techniques/trees/model/treeModel.ts";
-import { sumOf } from "../../../../../src/techniques/trees/rounds/step.ts";
 import { TreeSite } from "../../../../../src/techniques/trees/rounds/treeSite.ts";
-import { decodeTreeState } from "../../../../../src/techniques/trees/rounds/treeState.ts";
+import { sumOf } from "../../../../../src/techniques/trees/state/step.ts";
+import { decodeTreeState } from "../../../../../src/techniques/trees/state/treeState.ts";
 import {
 	accuracyOf,
 	type DescribedTable,
