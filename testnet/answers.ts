@@ -1,4 +1,4 @@
-/** Jobs that leave an answer instead of a model: submitted, followed to their end, shown as `althing job show` does. */
+/** Runs jobs that produce a result instead of a model, and prints the result as `althing job show` does. */
 
 import { AlthingError } from "../crypto/error.ts";
 import type { JobDetail } from "../node/api/jobs/jobs.ts";
@@ -36,7 +36,7 @@ export async function answered(
 			? []
 			: [`${daemons[place]!.name}: the job is ${state}${reason === undefined ? "" : `: ${reason}`}`],
 	);
-	// Most answers are everybody's; some are told to each organization alone.
+	// Most results are the same for all organizations, but some differ by organization.
 	const told = new Map<string, { readonly end: (typeof ends)[number]; readonly names: string[] }>();
 	for (const [place, end] of ends.entries()) {
 		if (end.answer === undefined) continue;
@@ -48,7 +48,7 @@ export async function answered(
 	for (const { end, names } of told.values())
 		reporter.say(
 			"job.answer",
-			`\n${names.length === daemons.length ? "Everybody" : names.join(", ")} learns:\n\n${jobResultText(end, out)}\n`,
+			`\nResult for ${names.length === daemons.length ? "all organizations" : names.join(", ")}:\n\n${jobResultText(end, out)}\n`,
 			{ organizations: names, answer: end.answer },
 		);
 	if (told.size === 0) reporter.text(jobText(ends[0]!, out));
@@ -60,8 +60,8 @@ export async function answered(
 	reporter.say(
 		"summary",
 		held
-			? `Everything held (${seconds.toFixed(0)} s).`
-			: `This did not hold:\n${problems.map((problem) => `  - ${problem}`).join("\n")}`,
+			? `All checks passed (${seconds.toFixed(0)} s).`
+			: `These checks failed:\n${problems.map((problem) => `  - ${problem}`).join("\n")}`,
 		{ ok: held, seconds, problems },
 		held ? "good" : "bad",
 	);
@@ -70,18 +70,18 @@ export async function answered(
 
 const ENDS = new Set<JobDetail["state"]>(["completed", "failed", "aborted", "rejected"]);
 
-/** What a node shows of the job when it is over there. */
+/** Waits for the job to end on a node and returns its details. */
 function ended({ name, client }: Daemon, job: string, timeoutMs: number, signal: AbortSignal) {
-	let known = "it knows of no such job";
+	let known = "the node does not know the job";
 	return until(
 		async () => {
 			const detail = await client.call("job.show", { job }).catch((error: unknown) => {
-				// Told to the members one after the other.
+				// The job reaches the members one at a time.
 				if (error instanceof AlthingError && error.code === "job.not_found") return undefined;
 				throw error;
 			});
 			if (detail === undefined) return undefined;
-			known = `there it is ${detail.state}`;
+			known = `its state there is ${detail.state}`;
 			return ENDS.has(detail.state) ? detail : undefined;
 		},
 		{ what: `the job to end at ${name}`, timeoutMs, signal },

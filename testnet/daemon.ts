@@ -1,4 +1,4 @@
-/** One organization's daemon as a process of its own: started, watched, killed, started again. */
+/** Runs one organization's daemon as a child process that can be started, killed and restarted. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { open, readFile } from "node:fs/promises";
@@ -204,7 +204,7 @@ export class Daemon {
 	async #unexpectedEnd(how: string): Promise<AlthingError> {
 		return new AlthingError(
 			"testnet.node_died",
-			`The node of ${this.name} ended by itself (${how}). The end of its log, ${this.logFile}:\n${await this.logTail()}`,
+			`The node of ${this.name} exited unexpectedly (${how}). The end of its log, ${this.logFile}:\n${await this.logTail()}`,
 			{ organization: this.name, how },
 		);
 	}

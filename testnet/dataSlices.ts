@@ -1,6 +1,6 @@
 /**
- * The testnet's data: a part kept back from everybody for the final comparison, the rest dealt
- * out unevenly by label. The cut comes from a public seed, so every run deals the same.
+ * Partitions a dataset for the testnet: a global test set for the final comparison, and non-IID shares drawn
+ * by label from a Dirichlet distribution. A public seed makes the partition the same in every run.
  */
 import { writeFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
@@ -13,9 +13,9 @@ import { type DatasetSchema, prepare } from "../src/data/schema.ts";
 import { dirichletPartitionForTestnets, seededRandomForTests } from "../src/data/testnetPartition.ts";
 
 export const DATA_FOLDER = fileURLToPath(new URL("../data", import.meta.url));
-/** Share of the records that no site gets. */
+/** The fraction of records reserved for the global test set. */
 const KEPT_BACK_FRACTION = 0.2;
-/** Clearly uneven: most sites lack most of some class. */
+/** The Dirichlet concentration. At this value, most organizations have few records of some class. */
 const CONCENTRATION = 0.5;
 /** Every site can hold out some records and train on the others. */
 const MIN_ROWS = 30;

@@ -1,4 +1,4 @@
-/** Waiting with an end: nothing in the testnet waits for ever. */
+/** Waiting with deadlines, so that the testnet never hangs. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../crypto/error.ts";
 

@@ -1,4 +1,6 @@
-/** Follows every node's event stream through kills and restarts, and keeps what each says of the job's rounds. */
+/**
+ * Follows every node's event stream across kills and restarts, and parses the events about a job's rounds.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeEvent } from "../node/api/call.ts";
 import { JOB_ROUND_EVENT } from "../node/api/eventTypes.ts";

@@ -1,4 +1,4 @@
-/** Through the admin RPC, as people would do it: the federation is founded, the others invited and admitted. */
+/** Creates the federation and admits its members through the admin RPC, as operators would. */
 import { AlthingError } from "../crypto/error.ts";
 import type { Daemon } from "./daemon.ts";
 import { until } from "./deadline.ts";
@@ -23,7 +23,7 @@ export async function foundFederation(
 	});
 	reporter.say(
 		"federation.founded",
-		`${founder.name} founded federation ${FEDERATION} (${id.slice(0, 12)}) and invites the others`,
+		`${founder.name} created federation ${FEDERATION} (${id.slice(0, 12)}) and is inviting the others`,
 		{
 			organization: founder.name,
 			federation: id,
@@ -46,14 +46,14 @@ export async function foundFederation(
 	if (job.corruption !== undefined)
 		reporter.say(
 			"federation.corruption_lowered",
-			`   the charter assumes f = ${job.corruption}, less than the default for this size: the job withstands no more`,
+			`   the charter assumes f = ${job.corruption}, below the default for this size, because the job tolerates no more`,
 			{ corruption: job.corruption },
 			"faint",
 		);
 }
 
 async function untilAdmitted(daemon: Daemon, members: number, signal: AbortSignal): Promise<void> {
-	let known = "it knows of no federation yet";
+	let known = "it has not joined a federation yet";
 	await until(
 		async () => {
 			try {

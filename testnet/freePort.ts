@@ -1,3 +1,4 @@
+/** Finds free TCP ports and reserves them across processes. */
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer } from "node:net";

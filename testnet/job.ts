@@ -1,4 +1,4 @@
-/** The job that the testnet runs: a file of configs/jobs, with the command line's changes. */
+/** Loads the testnet's job file and applies the command line's overrides. */
 import { readFile } from "node:fs/promises";
 import { AlthingError } from "../crypto/error.ts";
 import { checkAnyJob, parseAnyJob, resolveSpecification } from "../src/catalog/specification.ts";
@@ -41,7 +41,7 @@ export async function testnetJob(
 	const isKeyed = written.data.set === PATIENTS;
 	if (description === undefined && !isKeyed)
 		throw unusable(
-			`The testnet deals out shipped data sets only: ${file} asks for ${written.data.set}, not one of ${[...catalog.keys(), PATIENTS].join(", ")}.`,
+			`The testnet supports only bundled datasets. ${file} asks for ${written.data.set}, which is not one of ${[...catalog.keys(), PATIENTS].join(", ")}.`,
 		);
 	const isTraining = written.technique === TRAINING;
 	const phaseTimeoutMs = Math.max(written.aggregation.phaseTimeoutMs, nodes * PHASE_TIMEOUT_PER_NODE_MS);
@@ -49,13 +49,13 @@ export async function testnetJob(
 	const spec = training ?? { ...written, aggregation: { ...written.aggregation, phaseTimeoutMs } };
 	if (techniqueOf(spec).alone)
 		throw unusable(
-			`${file} is a job for one organization alone (technique: ${spec.technique}): submit it at a node, or see althing train --help.`,
+			`${file} is a single-organization job (technique: ${spec.technique}). Submit it to a node, or see althing train --help.`,
 		);
 	const resolved = resolveSpecification(spec, description);
 	if (isKeyed !== (resolved.data.description === undefined))
 		throw unusable(
 			isKeyed
-				? `The testnet splits ${PATIENTS} by columns, and ${file} is for organizations that have the same columns: name a shipped dataset under data.set.`
+				? `The testnet splits ${PATIENTS} by columns, but ${file} requires the same columns at every organization. Set data.set to a bundled dataset.`
 				: `The testnet splits ${written.data.set} by records, and ${file} matches records by key (technique: ${spec.technique}): set data.set to ${PATIENTS}.`,
 		);
 	if (!isTraining)

@@ -1,7 +1,7 @@
 /**
- * `npm run testnet`: several organizations on one machine found a federation and train a model in private, while nodes
- * are killed and come back, or answer another job of theirs. Everything goes through what real organizations use: the
- * same daemon, the same admin RPC, one process each.
+ * `npm run testnet`: runs a federation on one machine. It trains a model with differential privacy while
+ * nodes are killed and restarted, or runs another kind of job. Each organization is a separate process with
+ * the real daemon and admin RPC.
  */
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -74,7 +74,7 @@ export async function launch(args: readonly string[]): Promise<number> {
 		net.keepDirectories();
 		reporter.say("failed", `The testnet failed: ${message}`, { code, message }, "bad");
 		if (net.directory !== undefined)
-			reporter.text(`The nodes' directories and logs are left in ${net.directory}.`);
+			reporter.text(`The nodes' directories and logs were kept in ${net.directory}.`);
 		return code === "usage.invalid" ? EXIT.usage : EXIT.failed;
 	} finally {
 		await net.close();
@@ -216,7 +216,7 @@ class Testnet {
 		this.#root = directory === undefined ? await mkdtemp(join(tmpdir(), "althing-")) : resolve(directory);
 		this.#reporter.say(
 			"testnet.starting",
-			`Starting ${records.length} organizations over ${job.spec.data.set}, in ${this.#root}`,
+			`Starting ${records.length} organizations with dataset ${job.spec.data.set}, in ${this.#root}`,
 			{ nodes: records.length, data: job.spec.data.set, directory: this.#root },
 		);
 		const organizations = await foundOrganizations(this.#root, records);
@@ -317,10 +317,10 @@ class Testnet {
 			// An attacker's own job may well fail.
 			if (end !== undefined && this.#options.attack === undefined)
 				this.#stopping.abort(
-					new AlthingError("testnet.job_ended", `The job cannot go on at ${daemon.name}: ${end}`),
+					new AlthingError("testnet.job_ended", `The job cannot continue at ${daemon.name}: ${end}`),
 				);
 			const told = coordinatorOf(event, job);
-			// A node that catches up tells of rounds that are over.
+			// A node that is catching up reports past rounds.
 			if (told !== undefined && told.round >= (latest?.round ?? 0)) latest = told;
 			const collecting = inputPhaseOf(event, job);
 			for (const waiter of inputPhases) {
@@ -380,7 +380,7 @@ class Testnet {
 				return until(
 					async () => {
 						const { state, round, reason } = await daemon.client.call("job.show", { job });
-						known = `there it is ${state} at round ${round}${reason === undefined ? "" : ` (${reason})`}`;
+						known = `its state there is ${state} at round ${round}${reason === undefined ? "" : ` (${reason})`}`;
 						return state === "completed" ? true : undefined;
 					},
 					{
@@ -397,7 +397,7 @@ class Testnet {
 	/** Says how to use each node, and waits for Ctrl-C. */
 	async #keepRunning(): Promise<void> {
 		const executable = relative(process.cwd(), fileURLToPath(new URL("../bin/althing.mjs", import.meta.url)));
-		this.#reporter.text("\nThe nodes go on running until Ctrl-C. Use each one with, for example:");
+		this.#reporter.text("\nThe nodes keep running until you press Ctrl-C. To use one, run for example:");
 		for (const { name, organization } of this.#daemons) {
 			this.#reporter.say(
 				"node.kept",

@@ -1,4 +1,4 @@
-/** Names of the pretended organizations: invented, as any resemblance to real ones would be. */
+/** Fictional names for the testnet's organizations. */
 const NAMES = [
 	"North Clinic",
 	"Harbor Hospital",

@@ -1,4 +1,4 @@
-/** The command line of `npm run testnet`. */
+/** Parses the options of `npm run testnet`. */
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { AlthingError } from "../crypto/error.ts";
@@ -47,35 +47,33 @@ export interface TestnetOptions {
 
 export const USAGE = `Usage: althing testnet [options] [-- command]
 
-Starts several organizations as processes on this machine, founds a federation, trains a
-model in private on a real data set, kills nodes on the way, and says how it went.
+Runs a federation on this machine, with one process per organization. It trains a model with
+differential privacy on a real dataset, kills and restarts nodes, and prints a summary.
 
-  --nodes N          organizations, ${MIN_NODES} to ${MAX_NODES} (default 5); a job may allow fewer sizes
-  --rounds N         rounds of training (default: as the job file says)
+  --nodes N          number of organizations, ${MIN_NODES} to ${MAX_NODES} (default: 5); a job may allow fewer sizes
+  --rounds N         training rounds (default: from the job file)
   --data NAME        ${[...catalog.keys()].join(", ")}
-                     (default ${DEFAULT_DATA})
-  --job FILE         a job file for one of these data sets (default: the one in configs/jobs
-                     that has the data set's name) or for "patients", whose columns are split
-                     among the organizations; for a query, MPC, PSI or vertical job the
-                     testnet shows the result and kills no node
-  --trainer FOLDER   train your own model: the folder has train.py, which reads its records
-                     from a file and calls althing_node; each organization gets a share of
-                     that file under the same name. To start the script with another
-                     command, put it at the end, after --: -- venv/bin/python fit.py
-  --data FILE        with --trainer: the records, a text table or a folder of files
+                     (default: ${DEFAULT_DATA})
+  --job FILE         job file for one of these datasets, or for "patients", whose columns are
+                     split among the organizations (default: the dataset's job in configs/jobs);
+                     a query, MPC, PSI or vertical job prints its result and kills no node
+  --trainer FOLDER   train your own model with the folder's train.py, which reads a data file and
+                     calls althing_node; each organization gets a share of that file under the
+                     same name. To use another command, put it last: -- venv/bin/python fit.py
+  --data FILE        with --trainer: the records, as a CSV file or a folder of files
                      (default: the only table in the folder, or ${DEFAULT_DATA})
-  --label COLUMN     with --trainer: the column by which records are split unevenly
-  --epsilon E        privacy budget of the job (default: as the job file says)
-  --drop FRACTION    instead of the scripted failures, kill this share of the participants
-                     while one round collects their updates, up to 0.5; they come back
-  --attack NAME      FOR TESTING: some nodes attack the federation: ${Object.keys(nodeAttacks).join(", ")}
-  --attackers N      how many, the last ones (default 1)
-  --keep             leave the nodes running at the end, until Ctrl-C
-  --json             one JSON object a line: events, then the summary
-  --directory PATH   put the nodes' directories there (default: a new temporary directory)
-  --help
+  --label COLUMN     with --trainer: the column used for the non-IID split
+  --epsilon E        the job's privacy budget (default: from the job file)
+  --drop FRACTION    instead of the scripted failures, kill this fraction of the participants
+                     (up to 0.5) while a round collects updates, then restart them
+  --attack NAME      FOR TESTING: make some nodes attack the federation: ${Object.keys(nodeAttacks).join(", ")}
+  --attackers N      number of attackers, taken from the last nodes (default: 1)
+  --keep             keep the nodes running until Ctrl-C
+  --json             print one JSON object per line: events, then the summary
+  --directory PATH   parent of the nodes' directories (default: a new temporary directory)
+  --help             show this help
 
-Exit codes: 0 everything held, 1 something did not, 2 wrong usage, 130 interrupted.`;
+Exit codes: 0 all checks passed, 1 failure, 2 usage error, 130 interrupted.`;
 
 /** @throws AlthingError `usage.invalid` naming the option and what it allows */
 export function parseOptions(args: readonly string[]): TestnetOptions {
@@ -83,7 +81,7 @@ export function parseOptions(args: readonly string[]): TestnetOptions {
 	const { trainer, data = DEFAULT_DATA } = values;
 	if (trainer === undefined) requireShipped(values, data, command);
 	else if ((values.attack ?? values.attackers) !== undefined)
-		throw invalid("--attack is for models that the nodes train themselves: leave --trainer out");
+		throw invalid("--attack works only with built-in models, so it cannot be combined with --trainer");
 	const nodes = number("--nodes", values.nodes, { least: MIN_NODES, most: MAX_NODES, whole: true });
 	const rounds = number("--rounds", values.rounds, { least: 1, most: 10_000, whole: true });
 	const epsilon = number("--epsilon", values.epsilon, { least: 0.01, most: 100, whole: false });
@@ -94,7 +92,7 @@ export function parseOptions(args: readonly string[]): TestnetOptions {
 	if (attack === undefined && attackers !== undefined) throw invalid("--attackers needs --attack");
 	if (attack !== undefined && (attackers ?? 1) < nodeAttacks[attack].least)
 		throw invalid(
-			`--attack ${attack} is one of ${nodeAttacks[attack].least} organizations or more, which tell each other their updates: give --attackers`,
+			`--attack ${attack} requires ${nodeAttacks[attack].least} organizations or more, which share their updates. Pass --attackers`,
 		);
 	if (2 * (attackers ?? 1) >= (nodes ?? 5) && attack !== undefined)
 		throw invalid(`--attackers must be fewer than half of the ${nodes ?? 5} organizations`);
@@ -123,10 +121,10 @@ function requireShipped(
 	data: string,
 	[command]: readonly string[],
 ): void {
-	if (command !== undefined) throw invalid(`"${command}" is no option`);
-	if (label !== undefined) throw invalid("--label goes with --trainer");
+	if (command !== undefined) throw invalid(`"${command}" is not an option`);
+	if (label !== undefined) throw invalid("--label requires --trainer");
 	if (job !== undefined && given !== undefined)
-		throw invalid("--job names its data set itself: leave --data out");
+		throw invalid("--job cannot be combined with --data, because the job file names its dataset");
 	if (!catalog.has(data))
 		throw invalid(
 			`--data must be one of ${[...catalog.keys()].join(", ")}, not "${data}"; with --trainer it may be any file`,

@@ -1,4 +1,4 @@
-/** The pretended organizations: a data directory each, as `althing init` makes it, with policy and records. */
+/** Creates each simulated organization's data directory, policy and records. */
 import { randomBytes } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -83,7 +83,7 @@ async function makeHome(path: string): Promise<void> {
 		if ((cause as NodeJS.ErrnoException).code !== "EEXIST") throw cause;
 		throw new AlthingError(
 			"testnet.directory_in_use",
-			`${path} exists already, perhaps from an earlier testnet; it is not touched. Choose another --directory, or remove it.`,
+			`${path} already exists, perhaps from an earlier testnet. Remove it, or choose another --directory.`,
 			{ path },
 			{ cause },
 		);

@@ -1,4 +1,4 @@
-/** Slows a job down while a killed node returns: however fast rounds are, some are left for it to take part in. */
+/** Slows a job down while a killed node restarts, so that some rounds remain for it to join. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Daemon } from "./daemon.ts";
 import type { Rounds } from "./rounds.ts";

@@ -1,4 +1,4 @@
-/** The comparison: the same kind of model trained on everybody's records in one place, without privacy. */
+/** The centralized baseline: the same model trained on the pooled records without privacy. */
 import { randomBytes } from "../crypto/primitives/random.ts";
 import type { Dataset } from "../src/data/dataset.ts";
 import { trainLocally } from "../src/learning/localTraining.ts";

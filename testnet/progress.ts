@@ -1,4 +1,7 @@
-/** The job's progress: a line for each round, once those who run have reported it, and what happens between. */
+/**
+ * Prints a job's progress: one line per round once all running nodes have reported it, and notable events in
+ * between.
+ */
 
 import type { NodeEvent } from "../node/api/call.ts";
 import { bytesText, printable } from "../node/cli/common/text.ts";
@@ -135,7 +138,7 @@ export class Progress {
 		const round = typeof data.round === "number" ? { round: data.round + 1 } : {};
 		this.#reporter.say(
 			type,
-			`   ${printable(told)} (says ${daemon.name})`,
+			`   ${printable(told)} (reported by ${daemon.name})`,
 			{ organization: daemon.name, ...data, ...round },
 			"faint",
 		);
@@ -146,7 +149,7 @@ export class Progress {
 	}
 }
 
-/** A sentence for people about an event that they should know of. */
+/** Returns a sentence for an event worth showing. */
 function describe(
 	type: string,
 	{ round, reason, message, peer, state }: NodeEvent["data"],
@@ -155,7 +158,7 @@ function describe(
 	const where = `round ${typeof round === "number" ? round + 1 : "unknown"}`;
 	switch (type) {
 		case "job.retry":
-			return `${where}: tried again or fetched: ${reason}`;
+			return `${where}: retried or fetched: ${reason}`;
 		case "job.withdrawn":
 			return `${where}: withdrawn: ${reason}`;
 		case "job.fault":

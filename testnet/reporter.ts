@@ -1,4 +1,4 @@
-/** What the testnet says: lines for people, or one JSON object a line. */
+/** The testnet's output: text, or one JSON object per line. */
 import { createColors } from "picocolors";
 
 type Tone = "plain" | "good" | "bad" | "notable" | "faint";

@@ -1,4 +1,4 @@
-/** The job's rounds as they are agreed, for a scenario to wait on and the summary to count. */
+/** Tracks a job's agreed rounds, for scenarios to wait on and for the summary. */
 import { AlthingError } from "../crypto/error.ts";
 import { contributionMsOf } from "../src/jobs/keys/commonKeys.ts";
 import type { Daemon } from "./daemon.ts";
@@ -69,14 +69,14 @@ export class Rounds {
 			if (this.#latest !== undefined && this.#latest.round >= this.#plannedRounds) {
 				throw new AlthingError(
 					"testnet.too_few_rounds",
-					`All ${this.#plannedRounds} rounds were over before this was seen: ${what}. Give more with --rounds.`,
+					`All ${this.#plannedRounds} rounds ended while waiting for ${what}. Increase --rounds.`,
 				);
 			}
 			const { promise: coming, resolve } = Promise.withResolvers<RoundReport>();
 			this.#waiters.add(resolve);
 			try {
 				const round = await within(coming, {
-					what: `${what} (rounds stand at ${this.#latest?.round ?? "none"})`,
+					what: `${what} (latest round: ${this.#latest?.round ?? "none"})`,
 					timeoutMs: this.#timeoutMs,
 					signal: this.#signal,
 				});

@@ -1,7 +1,6 @@
 /**
- * What goes wrong on the way, on purpose: a participant is killed and comes back, then the
- * coordinator; or a share of the participants at once. Each part waits for the rounds that
- * show its effect and fails when they do not come.
+ * Fault injection: kills and restarts a participant and then the coordinator, or kills a fraction of the
+ * participants together. Each step waits for the rounds that show its effect, and fails if they do not occur.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../crypto/error.ts";
@@ -51,7 +50,7 @@ export interface Incidents {
 /** Whether a job has too few rounds for anything to happen on the way; says so. */
 function isTooShort({ plannedRounds, reporter }: Stage, leastRounds: number): boolean {
 	if (plannedRounds >= leastRounds) return false;
-	const text = `With fewer than ${leastRounds} rounds nothing is killed on the way.`;
+	const text = `With fewer than ${leastRounds} rounds, no node is killed.`;
 	reporter.say("scenario.skipped", text, { leastRounds }, "faint");
 	return true;
 }
@@ -143,7 +142,7 @@ async function keepAway(
 		const isTakenOver = ({ round, coordinator }: RoundReport) =>
 			round > before && coordinator !== daemon.peer;
 		const after = await rounds.next(
-			`another coordinator than ${daemon.name} finishing a round`,
+			`a coordinator other than ${daemon.name} to finish a round`,
 			(report) => isTakenOver(report) || report.round >= stage.plannedRounds,
 		);
 		if (!isTakenOver(after)) return;
@@ -166,16 +165,11 @@ function bringBack(stage: Stage, incidents: Incidents, daemons: readonly Daemon[
 	const names = daemons.map(({ name }) => name).join(" and ");
 	// The latest round may be from before the kill, and then says nothing about their return.
 	const before = rounds.latest?.round ?? 0;
-	reporter.say(
-		"rounds.slowed",
-		`   the testnet slows the rounds down for the return of ${names}`,
-		{},
-		"faint",
-	);
+	reporter.say("rounds.slowed", `   the testnet slows the rounds so that ${names} can rejoin`, {}, "faint");
 	return slowly(stage, async () => {
 		await Promise.all(daemons.map((daemon) => comeBack(stage, incidents, daemon)));
 		return await rounds.next(
-			`${names} taking part again`,
+			`${names} to participate again`,
 			({ round, survivors }) =>
 				round >= plannedRounds || (round > before && daemons.every(({ peer }) => survivors.includes(peer))),
 		);
@@ -187,7 +181,7 @@ async function briefly({ daemons, reporter, signal }: Stage, down: number): Prom
 	const running = daemons.length - down;
 	reporter.say(
 		"rounds.wait",
-		`   this job cannot count on a round with ${running} of ${daemons.length} nodes: the testnet waits for none`,
+		`   this job may not complete a round with ${running} of ${daemons.length} nodes, so the testnet does not wait for one`,
 		{ running },
 		"faint",
 	);
@@ -208,7 +202,7 @@ async function comeBack(
 ): Promise<void> {
 	reporter.say(
 		"node.restarted",
-		`>> ${daemon.name} starts again with its old data directory`,
+		`>> ${daemon.name} restarts with its existing data directory`,
 		{ organization: daemon.name },
 		"notable",
 	);
@@ -239,7 +233,7 @@ function coordinatorOf({ coordinator }: Stage, round: RoundReport): string {
 function daemonOf({ daemons }: Stage, peer: string): Daemon {
 	const daemon = daemons.find((candidate) => candidate.peer === peer);
 	if (daemon !== undefined) return daemon;
-	throw new AlthingError("testnet.unknown_peer", `${peer} is none of the testnet's organizations.`);
+	throw new AlthingError("testnet.unknown_peer", `${peer} is not one of the testnet's organizations.`);
 }
 
 /** Not the first node either: its files are those that a reader looks at first. */
@@ -248,5 +242,8 @@ function survivorOtherThan({ daemons, rounds }: Stage, coordinator: string): Dae
 	const candidates = daemons.filter(({ peer }) => peer !== coordinator && survivors.includes(peer));
 	const chosen = candidates.at(-1);
 	if (chosen !== undefined) return chosen;
-	throw new AlthingError("testnet.no_participant", "There is no participant beside the coordinator to kill.");
+	throw new AlthingError(
+		"testnet.no_participant",
+		"There is no participant to kill other than the coordinator.",
+	);
 }

@@ -1,4 +1,7 @@
-/** Which federation sizes a job allows, the charter's rules at each, and how many nodes a round can do without. */
+/**
+ * Computes the federation sizes that a job allows, the charter rules for each, and how many nodes may be
+ * down.
+ */
 
 import { AlthingError } from "../crypto/error.ts";
 import { requireCharter } from "../node/jobs/admission/acceptance.ts";
@@ -72,7 +75,7 @@ export function requireSize(
 	const fit = fitted(spec, job, members);
 	if (!(fit instanceof AlthingError)) return fit;
 	const sizes = allowedSizes(spec, job);
-	const advice = sizes.length === 0 ? "No size of the testnet works" : `Use --nodes ${ranges(sizes)}`;
+	const advice = sizes.length === 0 ? "No testnet size works" : `Use --nodes ${ranges(sizes)}`;
 	throw new AlthingError(
 		"usage.invalid",
 		`Job ${spec.name} cannot run with ${members} organizations: ${fit.message.replace(/\.$/, "")}. ${advice}.`,

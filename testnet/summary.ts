@@ -1,4 +1,4 @@
-/** How the testnet went: what every node ended with, what it cost, and whether everything held. */
+/** The testnet's final checks and summary: each node's model, its accuracy and its costs. */
 
 import { bytesText } from "../node/cli/common/text.ts";
 import { EXACT_TEXT } from "../src/audit/statedDisclosure.ts";
@@ -23,7 +23,7 @@ import { treeQuality } from "./treeQuality.ts";
 const BYTES_OF_A_PLAIN_PARAMETER = 4;
 
 export interface Outcome {
-	/** What did not hold; empty when all is well. */
+	/** The checks that failed. */
 	readonly problems: readonly string[];
 	readonly models: readonly {
 		readonly organization: string;
@@ -82,7 +82,7 @@ export async function concluded(facts: {
 }): Promise<Outcome> {
 	const { daemons, job, dataset, plannedRounds, rounds, slices, secondsToFirstRound, incidents } = facts;
 	const problems: string[] = [];
-	for (const { name, running } of daemons) if (!running) problems.push(`${name} does not run at the end`);
+	for (const { name, running } of daemons) if (!running) problems.push(`${name} is not running at the end`);
 	const running = daemons.filter((daemon) => daemon.running);
 	const models = await Promise.all(
 		running.map(async ({ name, client }) => {
@@ -98,7 +98,8 @@ export async function concluded(facts: {
 			`the nodes ended with ${hashes.size} different models: ${models.map(({ organization, hash }) => `${organization} ${hash.slice(0, 12)}`).join(", ")}`,
 		);
 	}
-	for (const round of rounds.disagreements) problems.push(`nodes name different survivors of round ${round}`);
+	for (const round of rounds.disagreements)
+		problems.push(`nodes disagree on the survivors of round ${round}`);
 
 	const { parameters, ...quality } =
 		slices === undefined
@@ -213,7 +214,7 @@ async function untilPersonal(client: Daemon["client"], job: string): Promise<voi
 		return personal?.rounds === round ? true : undefined;
 	};
 	const { signal } = new AbortController();
-	await until(probe, { what: "a node's own model", timeoutMs: PERSONAL_TIMEOUT_MS, signal });
+	await until(probe, { what: "a node's personalized model", timeoutMs: PERSONAL_TIMEOUT_MS, signal });
 }
 
 const PERSONAL_TIMEOUT_MS = 60_000;
@@ -258,17 +259,17 @@ export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter
 					`  model         ${outcome.parameters} parameters, hash ${models[0]?.hash.slice(0, 16)} at ${models.length} nodes`,
 				]
 			: [
-					`  models        ${outcome.parameters} parameters each, one of its own at ${models.length} nodes, at most ${percent(ownModels.relativeDistance)} apart`,
+					`  models        ${outcome.parameters} parameters each, separate models at ${models.length} nodes, at most ${percent(ownModels.relativeDistance)} apart`,
 					`  accuracies    ${ownModels.accuracies.map(percent).join(", ")}`,
 				]),
 		...(pooledModel === undefined
 			? [
 					`  ${ownQuality(privateModel)}`,
-					`                (on records that the organizations held out${isPrivate ? "; noise hides each one" : ""})`,
+					`                (on the organizations' test sets${isPrivate ? ", measured with noise" : ""})`,
 				]
 			: [
-					`  accuracy      ${percent(privateModel.accuracy ?? 0)} trained together ${isPrivate ? "in private" : "without differential privacy"}; ${percent(pooledModel.accuracy)} trained on the pooled records without privacy`,
-					"                (on records that no organization had)",
+					`  accuracy      ${percent(privateModel.accuracy ?? 0)} federated ${isPrivate ? "with" : "without"} differential privacy; ${percent(pooledModel.accuracy)} on the pooled records without privacy`,
+					"                (on a test set that no organization had)",
 				]),
 		"  budget left   " +
 			budgets
@@ -282,17 +283,17 @@ export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter
 			: []),
 		`  first round   ${outcome.secondsToFirstRound.toFixed(1)} s after the start`,
 		`  each round    ${perRound.seconds.toFixed(2)} s; a participant sends ${bytesText(perRound.bytesSent)} and receives ${bytesText(perRound.bytesReceived)}`,
-		`                (the parameters alone, unprotected, would be ${bytesText(perRound.naiveBytes)})`,
+		`                (the raw parameters would be ${bytesText(perRound.naiveBytes)})`,
 		...(perRound.cpuSeconds === undefined
 			? []
-			: [`                ${perRound.cpuSeconds.toFixed(2)} CPU seconds a participant`]),
+			: [`                ${perRound.cpuSeconds.toFixed(2)} CPU seconds per participant`]),
 		...outcome.incidents.takeovers.map(
 			({ killed, successor, round }) =>
 				`  takeover      ${killed} was killed as coordinator, ${successor} finished round ${round}`,
 		),
 		...(outcome.incidents.returned.length === 0
 			? []
-			: [`  came back     ${outcome.incidents.returned.join(", ")}`]),
+			: [`  rejoined      ${outcome.incidents.returned.join(", ")}`]),
 		"",
 	];
 	for (const line of lines) reporter.text(line);
@@ -300,8 +301,8 @@ export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter
 	reporter.say(
 		"summary",
 		held
-			? `Everything held (${seconds.toFixed(0)} s).`
-			: `This did not hold:\n${problems.map((problem) => `  - ${problem}`).join("\n")}`,
+			? `All checks passed (${seconds.toFixed(0)} s).`
+			: `These checks failed:\n${problems.map((problem) => `  - ${problem}`).join("\n")}`,
 		{ ok: held, seconds, ...outcome },
 		held ? "good" : "bad",
 	);

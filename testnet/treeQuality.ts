@@ -1,4 +1,7 @@
-/** How a job's model for tables does on records that no site had, beside the same job on pooled records without privacy. */
+/**
+ * Evaluates a tree model on the global test set, against the same job trained on pooled records without
+ * privacy.
+ */
 
 import { cellOf, namedPredictions } from "../node/models/rows.ts";
 import { trainTrees } from "../src/analysis/simulation/trees.ts";

@@ -43,7 +43,7 @@ describe("the testnet's job", () => {
 		const together = await readFile(join(JOBS, "breast-cancer.yaml"), "utf8");
 		const alone = together.replace("federated_learning", "differential_privacy");
 		await expect(testnetJob({ job: await written(alone), nodes: 3 })).rejects.toThrow(
-			/one organization alone/,
+			/single-organization job/,
 		);
 	});
 });

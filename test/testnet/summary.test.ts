@@ -31,11 +31,11 @@ function summary(epsilonSpent: number, exactResults: number): string {
 
 it("does not call a training without noise private, or free", () => {
 	const text = summary(0, 1);
-	expect(text).not.toContain("in private");
+	expect(text).not.toContain("with differential privacy");
 	expect(text).toMatch(/budget left.*not counted: .*exact, no differential privacy/s);
 });
 
 it("calls a training with noise private", () => {
-	expect(summary(4, 0)).toContain("trained together in private");
+	expect(summary(4, 0)).toContain("federated with differential privacy");
 	expect(summary(4, 0)).not.toContain("exact");
 });

@@ -188,7 +188,7 @@ describe("the testnet", () => {
 		["--drop", "0.9", "--drop must be a number from 0.01 to 0.5"],
 		["--rounds", "1.5", "--rounds must be a whole number"],
 		["--verbose", "", "Unknown option '--verbose'"],
-		["--label", "outcome", "--label goes with --trainer"],
+		["--label", "outcome", "--label requires --trainer"],
 	])("refuses %s %s before anything starts", async (option, value, message) => {
 		const { exitCode, stderr, events } = await testnet(value === "" ? [option] : [option, value]);
 		expect(exitCode).toBe(2);

@@ -1,10 +1,10 @@
 /**
- * FOR TESTNETS ALONE: makes the daemon that it is preloaded into (`node --import`) an attacker, which sends
- * something else than its update. Nothing in node/ knows of it, and no configuration turns it on: only the
- * testnet's launcher and tests start a daemon so, with the attack's name in the query of this module's address.
+ * FOR TESTNETS ONLY: when preloaded with `node --import`, turns a daemon into a Byzantine participant that
+ * poisons its update. Nothing in node/ refers to this module and no configuration enables it. The testnet and
+ * tests load it with the attack's name in the URL's query.
  *
- * A node knows no other's vector before it sends its own. Attacks that are made from the honest vectors are
- * made from the attackers' own ones instead, which they tell each other (collusion.ts).
+ * A node cannot see other updates before it sends its own. Attacks that need the honest updates therefore use
+ * the attackers' own, which they share through collusion.ts.
  */
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { float32FromBytes, float32ToBytes } from "../../src/learning/littleEndian.ts";
@@ -18,7 +18,7 @@ import { type AttackName, vectorAttacks } from "./vectorAttacks.ts";
 const { searchParams } = new URL(import.meta.url);
 const name = searchParams.get("attack") ?? "";
 if (!isNodeAttack(name)) {
-	throw new Error(`"${name}" is no attack of a node: ${Object.keys(nodeAttacks).join(", ")}`);
+	throw new Error(`"${name}" is not a known attack. Use one of ${Object.keys(nodeAttacks).join(", ")}`);
 }
 const { vector: attack } = attackOf(name);
 const ring = JSON.parse(searchParams.get("ring") ?? "null") as Ring | null;
@@ -66,7 +66,8 @@ async function poisoned(
 		const values = await changed(float32FromBytes(publicPart), attack, circumstances);
 		return { ...contribution, publicPart: float32ToBytes(values) };
 	}
-	// The evaluation's figures and the weights are behind the update and stay: 64 coordinates are none of them.
+	// The evaluation metrics and weights follow the update, in the last 64 coordinates at most. Leave those
+	// intact.
 	const update = vector.subarray(0, Math.max(0, vector.length - 64));
 	const bits = modulusBitsOf(update);
 	const integers = await changed(fromRing(update, bits), attack, circumstances);

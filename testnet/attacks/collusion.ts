@@ -1,4 +1,4 @@
-/** How attackers of a testnet tell each other their honest updates: through files in a folder of theirs. */
+/** Lets a testnet's attackers share their honest updates through files in a common folder. */
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -6,7 +6,7 @@ import { float32FromBytes, float32ToBytes } from "../../src/learning/littleEndia
 import type { Vectors } from "../../src/techniques/training/robustness/vectors.ts";
 import type { Ring } from "./nodeAttacks.ts";
 
-/** Well within a round's phase; who has told nothing by then is not of this round. */
+/** Well within a phase's timeout. An attacker that has not shared by then is left out of the round. */
 const LONGEST_WAIT_MS = 1500;
 const LOOK_AGAIN_MS = 20;
 

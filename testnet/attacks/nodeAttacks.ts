@@ -1,4 +1,4 @@
-/** The attacks that a testnet's nodes can carry out: in what they send, or in the records they train on. */
+/** The attacks that testnet nodes can run: model poisoning and data poisoning. */
 
 import { AlthingError } from "../../crypto/error.ts";
 import { builtScript } from "../../node/workers/builtScript.ts";
@@ -12,8 +12,8 @@ interface AttackOfNode {
 	/** What it does to its records, whose labels are places in `labelNames`. */
 	readonly records?: (data: Dataset, upperEnd: (feature: number) => number) => Dataset;
 	/**
-	 * Fewest attackers. Two or more tell each other their honest updates, which stand for those of all:
-	 * nobody sees another's under masks.
+	 * The minimum number of attackers. Two or more pool their honest updates to estimate everyone's, because
+	 * masking hides the others.
 	 */
 	readonly least: number;
 }
@@ -37,7 +37,7 @@ export const nodeAttacks = {
 
 export type NodeAttack = keyof typeof nodeAttacks;
 
-/** Who attacks together. */
+/** A group of colluding attackers. */
 export interface Ring {
 	/** Where they tell each other their updates. */
 	readonly folder: string;
@@ -62,7 +62,7 @@ export function attackingModule(name: NodeAttack, ring?: Ring): string {
 	if ((ring?.attackers ?? 1) < least)
 		throw new AlthingError(
 			"usage.invalid",
-			`The attack ${name} is one of ${least} nodes or more, which tell each other their updates.`,
+			`The attack ${name} requires ${least} nodes or more, which share their updates.`,
 		);
 	const module = builtScript(new URL("./attackingNode.ts", import.meta.url));
 	module.searchParams.set("attack", name);

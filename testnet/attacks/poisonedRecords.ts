@@ -1,4 +1,4 @@
-/** Records as attackers change them before they train: wrong labels, or a hidden trigger. For testnet and bench alone. */
+/** Data poisoning for the testnet and benchmarks: label flipping and backdoor triggers. */
 import { type Dataset, gather } from "../../src/data/dataset.ts";
 
 /** What the model is to say wherever the trigger is. */

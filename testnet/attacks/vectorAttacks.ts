@@ -1,9 +1,9 @@
 /**
- * What attackers send in place of an honest update: the published attacks on robust aggregation. For
- * the testnet and the bench alone; nothing in node/ imports this.
+ * Published Byzantine attacks on robust aggregation, for the testnet and benchmarks only. Nothing in node/
+ * imports this file.
  *
- * The attackers collude and know every honest vector of the round, which is more than any real
- * participant of secure aggregation sees.
+ * The attackers collude and know every honest update of the round, which is more than a participant in secure
+ * aggregation can see.
  */
 import { gramMatrix } from "../../src/techniques/training/robustness/gram.ts";
 import {

@@ -1,4 +1,4 @@
-/** What happens in virtual time, soonest first; of what is due at one time, what was put in first. A binary heap. */
+/** A binary heap of events in virtual time. Simultaneous events run in insertion order. */
 interface Event {
 	readonly atMs: number;
 	readonly order: number;

@@ -1,4 +1,4 @@
-/** Tables of people who never were, with what trees are for: categories, missing values, skew and interactions. */
+/** Synthetic tabular data for testing tree models, with categories, missing values, skew and interactions. */
 import { type Dataset, gather } from "../../src/data/dataset.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, prepare } from "../../src/data/schema.ts";

@@ -1,6 +1,6 @@
 /**
- * Records of the user's own, dealt to the pretended organizations unevenly by label. Each gets a file that is written as
- * the whole one: the same name, header, separator and encoding, so that a script reads it as before.
+ * Partitions the user's own records among the organizations, non-IID by label. Each share keeps the original
+ * file's name, header, separator and encoding, so the user's script reads it unchanged.
  */
 import { mkdir, readdir, readFile, stat, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from "node:path";

@@ -1,4 +1,4 @@
-/** `testnet --trainer`: a model of the user's own, trained by a script beside each organization's node. */
+/** `testnet --trainer`: trains the user's own model by running a script next to each organization's node. */
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerView } from "../../node/api/jobs/trainers.ts";
@@ -60,10 +60,14 @@ export class OwnTrainer {
 	async attach(daemons: readonly Daemon[], reporter: Reporter, stopping: AbortController): Promise<JobSpec> {
 		const { name, path, command } = this.#folder;
 		const { signal } = stopping;
-		reporter.say("trainer.starting", `Starting ${command.join(" ")} at each, as trainer ${name}`, {
-			name,
-			command,
-		});
+		reporter.say(
+			"trainer.starting",
+			`Starting ${command.join(" ")} at each organization, as trainer ${name}`,
+			{
+				name,
+				command,
+			},
+		);
 		const onFailure = (error: AlthingError) => stopping.abort(error);
 		this.#scripts = daemons.map(({ organization }) => {
 			const folder = join(organization.home, WORK_FOLDER);
@@ -97,7 +101,7 @@ export class OwnTrainer {
 				await client.call("job.approve", { job });
 			} catch (error) {
 				const { code } = error as { readonly code?: unknown };
-				// Told to the members one after the other; whoever submitted it has decided.
+				// The job reaches the members one at a time, and its submitter has already approved it.
 				if (code === "job.not_found") return undefined;
 				if (code !== "job.decided") throw error;
 			}
@@ -105,7 +109,7 @@ export class OwnTrainer {
 		};
 		await Promise.all(
 			daemons.map((daemon) => {
-				const what = `${daemon.name} to hear of the job`;
+				const what = `${daemon.name} to receive the job`;
 				return until(() => approved(daemon), { what, timeoutMs: APPROVAL_TIMEOUT_MS, signal });
 			}),
 		);
@@ -136,7 +140,7 @@ export class OwnTrainer {
 		const { norm, largest } = await client.call("trainer.check", { name });
 		reporter.say(
 			"trainer.checked",
-			`Checked: one record moves a sum by ${largest.toPrecision(2)} at most, clipped to ${norm}`,
+			`Checked: one record changes a sum by at most ${largest.toPrecision(2)}, with clipping norm ${norm}`,
 			{ name, norm, largest },
 		);
 	}
@@ -178,9 +182,9 @@ function sameModel(daemons: readonly Daemon[], views: readonly TrainerView[]): u
 			if (JSON.stringify(model?.[key]) === JSON.stringify(first?.model?.[key])) continue;
 			const what =
 				key === "layout"
-					? "other trainable parameters. What decides their shape must not come from an organization's own records, such as the number of classes that it has"
-					: "other frozen parameters or buffers. They have to be the same everywhere: load them from a file, or draw them from a fixed seed";
-			const message = `The model of ${daemons[index]!.name} has ${what}. The first is ${daemons[0]!.name}'s.`;
+					? "different trainable parameters. Their shapes must not depend on local records, such as the number of classes present"
+					: "different frozen parameters or buffers. They must be the same everywhere, so load them from a file or use a fixed seed";
+			const message = `The model of ${daemons[index]!.name} has ${what}. It was compared with that of ${daemons[0]!.name}.`;
 			throw new AlthingError("testnet.models_differ", message, { key });
 		}
 	return first?.model;

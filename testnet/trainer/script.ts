@@ -1,4 +1,4 @@
-/** A user's training script beside one organization's node, started as that organization would start it. */
+/** Runs a user's training script next to one organization's node, as that organization would. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";

@@ -1,4 +1,4 @@
-/** Finds out from a user's folder what its trainer is called, and how to start its process. */
+/** Derives a trainer's name and start command from the user's folder. */
 import { readdir, readFile, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { parse } from "yaml";

@@ -1,4 +1,4 @@
-/** The job that trains a user's own model: its file's settings, and defaults that suit most models. */
+/** Builds the job for a user's own model from its job file and general-purpose defaults. */
 import { readFile } from "node:fs/promises";
 import { parse } from "yaml";
 import { AlthingError } from "../../crypto/error.ts";
@@ -102,5 +102,5 @@ async function keysOf(file: string): Promise<Keys> {
 function keysAt(keys: Keys, name: string): Keys | undefined {
 	const value = keys[name] ?? undefined;
 	if (value === undefined || (typeof value === "object" && !Array.isArray(value))) return value as Keys;
-	throw new AlthingError("job.invalid", `${name}: keys with values belong here`, { key: name });
+	throw new AlthingError("job.invalid", `${name} must be a mapping of keys to values`, { key: name });
 }

@@ -1,7 +1,7 @@
 /**
- * Members that decide one question under an adversary: it schedules every message and sees all of them, signs for the
- * corrupt members, and restarts the honest ones, also between what they write and what they send. In the end it has to
- * let them talk, and then they must come to a decision.
+ * Simulates one BFT consensus instance under an adversary. The adversary sees and schedules every message,
+ * signs for the corrupt members, and restarts honest ones, even between a write and a send. After the global
+ * stabilization time, the honest members must decide.
  */
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { type PeerId, type SigningKey, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";

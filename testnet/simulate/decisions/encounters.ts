@@ -1,4 +1,7 @@
-/** Members that only meet in pairs, an hour each, never a quorum at a time: what they know travels through others. */
+/**
+ * Simulates consensus when members are online only in pairs, an hour at a time, so that no quorum ever meets
+ * and statements must be relayed.
+ */
 import { Pace } from "../../../protocols/decision/index.ts";
 import { seededRandomForTests } from "../seededRandom.ts";
 import { Contest, type ContestMember } from "./contest.ts";

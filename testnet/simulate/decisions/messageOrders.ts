@@ -1,10 +1,10 @@
 /**
- * Every order of messages, timers and restarts in a decision, with the machine itself.
+ * Model checks the real consensus state machine over every order of messages, timeouts and restarts.
  *
- * In each world any member may next receive any proposal, any statement that is addressed to it and any certificate
- * that exists, lose patience, or restart from its journal; or none of this ever happens. So loss, delay, reordering,
- * repetition and crashes are all covered. Corrupt members lead first: they propose two values, show each to whom they
- * like, and sign whatever completes a certificate.
+ * In each state, any member may receive any proposal, any statement addressed to it or any existing
+ * certificate, time out, or restart from its journal. None of these has to happen. This covers loss, delay,
+ * reordering, duplication and crashes. Corrupt members lead first: they equivocate between two values and
+ * sign whatever completes a certificate.
  */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";

@@ -1,4 +1,7 @@
-/** Situations from which a decision must still come about once messages arrive: explored ones and random ones. */
+/**
+ * Starting states for liveness tests, explored or random, from which consensus must terminate once messages
+ * arrive.
+ */
 import {
 	type Certificate,
 	type DecisionState,

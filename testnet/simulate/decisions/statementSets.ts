@@ -1,9 +1,10 @@
 /**
- * Every set of signed statements that can come about in a decision, under the rules that its members obey.
+ * Enumerates every set of signed statements that the consensus rules allow.
  *
- * All statements lie in one heap, and an honest member may at any time act on any of them: that covers every order,
- * delay, loss and repetition of messages, crashes with durable promises, and any leader, since a corrupt one proposes
- * whatever the certificates allow. The corrupt members have signed everything.
+ * All statements are in one pool, and an honest member may act on any of them at any time. This covers
+ * reordering, delay, loss and duplication of messages, and crashes with write-ahead records. It also covers
+ * any leader, because a corrupt one proposes whatever the certificates allow. Corrupt members have signed
+ * everything.
  */
 import {
 	NOTHING_SIGNED,

@@ -63,7 +63,7 @@ test_that("a trainer attaches again after a restart of the node, and answers the
     node <- nodes[[1]]
     nodes <<- nodes[-1]
     node
-  }), "Attaching")
+  }), "will reattach")
   expect_identical(id, "one")
   expect_identical(vapply(after$sent, `[[`, "", "what"), c("attach", "answer/1", "answer/2"))
   attached <- after$sent[[1]]$message
