@@ -87,7 +87,7 @@ export function readHeading(beginning: Uint8Array): SealedHeading {
 	if (!equalBytes(beginning.subarray(0, MAGIC.length), MAGIC)) {
 		throw new AlthingError(
 			"seal.not_sealed",
-			"This file was not encrypted to a federation. Use `althing model seal` to create one.",
+			"This file was not encrypted to a federation. Use `althing model encrypt` to create one.",
 		);
 	}
 	const at = MAGIC.length + 4;

@@ -158,7 +158,7 @@ export class Openings {
 	announce(held: HeldRequest): void {
 		const request = this.#requestOf(held);
 		const files = request.files.map(({ name }) => name).join(", ");
-		const message = `${request.organization} asks to decrypt ${files}: \`althing opening approve ${requestIdOf(held).slice(0, 12)}\``;
+		const message = `${request.organization} asks to decrypt ${files}: \`althing decryption approve ${requestIdOf(held).slice(0, 12)}\``;
 		this.#options.publish({ type: "opening.asked", data: { message, ...request } });
 	}
 
@@ -227,7 +227,7 @@ export class Openings {
 		const why = found === undefined ? "no decryption request" : "several decryption requests";
 		throw new AlthingError(
 			"opening.not_found",
-			`${why[0]?.toUpperCase()}${why.slice(1)} begin${found === undefined ? "s" : ""} with ${prefix}; \`althing opening ls\` lists them.`,
+			`${why[0]?.toUpperCase()}${why.slice(1)} begin${found === undefined ? "s" : ""} with ${prefix}; \`althing decryption ls\` lists them.`,
 			{ request: prefix },
 		);
 	}

@@ -44,27 +44,29 @@ it("makes a job of the command's options", () => {
 		results: { atLeast: 2 },
 	});
 	for (const other of [{ atLeast: 1 }, { atLeast: 4 }, { atLeast: 2, with: ["Harbor"] }])
-		expect(() => psiSpecOf({ ...several, ...other }, all)).toThrow("--at-least goes with");
-	expect(() => psiSpecOf({ ...several, with: ["Harbor", harbor as string] }, all)).toThrow("Name one other");
-	expect(() => psiSpecOf(counted, two)).toThrow("--epsilon goes with --count");
+		expect(() => psiSpecOf({ ...several, ...other }, all)).toThrow("--at-least requires");
+	expect(() => psiSpecOf({ ...several, with: ["Harbor", harbor as string] }, all)).toThrow(
+		"Name one or more other",
+	);
+	expect(() => psiSpecOf(counted, two)).toThrow("--epsilon requires --count");
 	const summed = { ...counted, sum: "visits" };
 	expect(checkAnyJob(psiSpecOf({ ...summed, largest: 20, theirs: true }, two))).toMatchObject({
 		protocol: "x25519",
 		results: { kind: "sum", value: { of: harbor, column: "visits", largest: 20, steps: 20 } },
 	});
-	expect(() => psiSpecOf(summed, two)).toThrow("--sum takes --largest");
+	expect(() => psiSpecOf(summed, two)).toThrow("--sum requires --largest");
 	const published = { delta: 1e-6, data: "p", published: true, tell: "both" } as const;
 	const asked = checkAnyJob(psiSpecOf(published, two)) as never as {
 		data: { from: string[]; publishedBy: string };
 	};
 	expect(asked).toMatchObject({ protocol: "published_set", results: { to: [asked.data.from[0]] } });
 	expect(asked.data.publishedBy).toBe(asked.data.from[1]);
-	expect(() => psiSpecOf({ ...published, count: true }, two)).toThrow("common records");
-	expect(() => psiSpecOf({ ...summed, largest: 20, count: true }, two)).toThrow("--count or for --sum");
+	expect(() => psiSpecOf({ ...published, count: true }, two)).toThrow("--published reveals");
+	expect(() => psiSpecOf({ ...summed, largest: 20, count: true }, two)).toThrow("either --count or --sum");
 	for (const other of [undefined, "Nobody", "North", "Own"])
 		expect(() =>
 			psiSpecOf({ delta: 1e-6, data: "p", tell: "both", ...(other ? { with: [other] } : {}) }, all),
-		).toThrow("Name one other organization by --with: Harbor");
+		).toThrow("Name one or more other organizations with --with: Harbor");
 });
 
 it("uses the protocol that --protocol names, and stores multi_party as shares_of_zero", () => {
