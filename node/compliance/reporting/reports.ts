@@ -50,7 +50,8 @@ export class Reports implements ReportService {
 				`The log has ${audit.size} entries, not ${logSize}.`,
 			);
 		const laws = [...new Set(request.laws)];
-		const order: ReportOrder = { software: SOFTWARE, wording: WORDING, laws, scope, format, table };
+		const wording = await this.#wordingAt(logSize);
+		const order: ReportOrder = { software: SOFTWARE, wording, laws, scope, format, table };
 		const made = this.#last.then(() => this.#inThread(order, logSize, request.integrity, signal));
 		this.#last = Promise.allSettled([made]).then(() => undefined);
 		const bytes = await made;
@@ -63,11 +64,18 @@ export class Reports implements ReportService {
 		await audit.append({
 			type: "report.made",
 			actor: caller.tokenName,
-			facts: { laws, format, logSize, sha256: hash },
+			facts: { laws, format, logSize, sha256: hash, wording },
 		});
 		const { ending, mediaType } = FILE_TYPES[format];
 		const name = `${[...laws, table ?? "report", logSize].join("-")}.${ending}`;
 		return { name, mediaType, logSize, sha256: hash, base64: Buffer.from(bytes).toString("base64") };
+	}
+
+	/** Returns the wording of the first report on these entries, so that requesting it again gives the same bytes. */
+	async #wordingAt(logSize: number): Promise<ReportOrder["wording"]> {
+		for await (const { facts } of this.#store.audit.entries({ types: ["report.made"], from: logSize }))
+			if (facts.logSize === logSize) return facts.wording === undefined ? undefined : WORDING;
+		return WORDING;
 	}
 
 	async #inThread(

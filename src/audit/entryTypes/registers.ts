@@ -39,6 +39,13 @@ export const registerEntries = {
 		.object({ replaces: label })
 		.describe("A job was proposed that repeats another without the withdrawn records."),
 	"report.made": z
-		.object({ laws: z.array(z.enum(LAWS)), format: label, logSize: count, sha256: digest })
+		.object({
+			laws: z.array(z.enum(LAWS)),
+			format: label,
+			logSize: count,
+			sha256: digest,
+			/** The wording version. Absent for the first wording. */
+			wording: count.optional(),
+		})
 		.describe("A compliance report on the first entries of this log was generated for a caller."),
 };
