@@ -380,6 +380,9 @@ class JobSubmitResult(TypedDict):
     id: str
     name: str
     technique: str
+    techniqueTitle: NotRequired[str]
+    tracked: NotRequired[Literal[True]]
+    singleOrganization: NotRequired[Literal[True]]
     dataset: NotRequired[str]
     state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
     decision: Literal["pending", "accepted", "rejected"]
@@ -389,6 +392,7 @@ class JobSubmitResult(TypedDict):
     rounds: int
     reason: NotRequired[str]
     disclosure: NotRequired[JobSubmitResultDisclosure]
+    notices: NotRequired[List[str]]
 
 
 class JobCheckResultProblems(TypedDict):
@@ -421,6 +425,7 @@ class JobCheckResultCost(TypedDict):
 
 
 class JobCheckResult(TypedDict):
+    notices: NotRequired[List[str]]
     problems: List[JobCheckResultProblems]
     spec: NotRequired[dict[str, Any]]
     cost: NotRequired[JobCheckResultCost]
@@ -507,6 +512,9 @@ class JobSummary(TypedDict):
     id: str
     name: str
     technique: str
+    techniqueTitle: NotRequired[str]
+    tracked: NotRequired[Literal[True]]
+    singleOrganization: NotRequired[Literal[True]]
     dataset: NotRequired[str]
     state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
     decision: Literal["pending", "accepted", "rejected"]
@@ -605,10 +613,49 @@ class JobDetailSecureSum(TypedDict):
     windowSurvivors: NotRequired[int]
 
 
+class JobDetailPresentationSettingsValue4(TypedDict):
+    interval: List[float]
+    value: NotRequired[float]
+
+
+class JobDetailPresentationSettingsValue5(TypedDict):
+    list: List[Any]
+
+
+class JobDetailPresentationSettings(TypedDict):
+    label: str
+    value: str | float | None | JobDetailPresentationSettingsValue4 | JobDetailPresentationSettingsValue5
+
+
+class JobDetailPresentationResultTables(TypedDict):
+    title: NotRequired[str]
+    columns: List[str]
+    rows: List[List[str | float | None | JobDetailPresentationSettingsValue4 | JobDetailPresentationSettingsValue5]]
+
+
+class JobDetailPresentationResult(TypedDict):
+    caption: NotRequired[str]
+    warnings: NotRequired[List[JobKeysResultKeysWarnings]]
+    values: NotRequired[List[JobDetailPresentationSettings]]
+    tables: NotRequired[List[JobDetailPresentationResultTables]]
+    summary: NotRequired[List[str]]
+    details: NotRequired[List[JobDetailPresentationResultTables]]
+
+
+class JobDetailPresentation(TypedDict):
+    subject: NotRequired[str]
+    method: NotRequired[str]
+    settings: NotRequired[List[JobDetailPresentationSettings]]
+    result: NotRequired[JobDetailPresentationResult]
+
+
 class JobDetail(TypedDict):
     id: str
     name: str
     technique: str
+    techniqueTitle: NotRequired[str]
+    tracked: NotRequired[Literal[True]]
+    singleOrganization: NotRequired[Literal[True]]
     dataset: NotRequired[str]
     state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
     decision: Literal["pending", "accepted", "rejected"]
@@ -635,6 +682,8 @@ class JobDetail(TypedDict):
     secureSum: NotRequired[JobDetailSecureSum]
     model: NotRequired[str]
     answer: NotRequired[dict[str, Any]]
+    presentation: NotRequired[JobDetailPresentation]
+    localMetrics: NotRequired[Literal[True]]
 
 
 class JobStatusResultNowMembers(TypedDict):
@@ -658,6 +707,9 @@ class JobStatusResult(TypedDict):
     id: str
     name: str
     technique: str
+    techniqueTitle: NotRequired[str]
+    tracked: NotRequired[Literal[True]]
+    singleOrganization: NotRequired[Literal[True]]
     dataset: NotRequired[str]
     state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
     decision: Literal["pending", "accepted", "rejected"]
@@ -1725,7 +1777,7 @@ class DashboardLinkResult(TypedDict):
 
 class NodeMethods(Group):
     def status(self) -> NodeStatus:
-        """Identity, version, federation and load of this node.
+        """Show this node's identity, version, federation and load.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
@@ -1739,14 +1791,14 @@ class NodeMethods(Group):
         return self._call("node.doctor", {})
 
     def resources(self) -> NodeResourcesResult:
-        """Disk, clock, worker load, memory and links of this node, as figures.
+        """Show measurements of this node's disk, clock, worker load, memory and connections.
 
         Roles: admin, privacy_officer, auditor.
         """
         return self._call("node.resources", {})
 
     def stop(self) -> NodeStopResult:
-        """Stop this node: what is under way comes to a safe point first.
+        """Stop this node gracefully.
 
         Roles: admin.
         """
@@ -1755,7 +1807,7 @@ class NodeMethods(Group):
 
 class PeerMethods(Group):
     def list(self) -> PeerListResult:
-        """List known peers and the state of the links to them.
+        """List known peers and their connection state.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
@@ -1764,7 +1816,7 @@ class PeerMethods(Group):
 
 class FederationMethods(Group):
     def create(self, *, name: str, rules: dict[str, Any] | None = None) -> FederationView:
-        """Found a federation with this node as its first member.
+        """Create a federation with this node as its first member.
 
         Roles: admin.
         Errors: federation.already_member, federation.bad_rules.
@@ -1780,7 +1832,7 @@ class FederationMethods(Group):
         return self._call("federation.invite", {"organization": organization, "expiresInHours": expiresInHours})
 
     def join(self, *, ticket: str, declaration: dict[str, Any] | None = None) -> FederationJoinResult:
-        """Ask for admission with an invitation ticket.
+        """Request to join a federation with an invitation ticket.
 
         Roles: admin.
         Errors: federation.already_member, federation.bad_ticket, federation.ticket_expired.
@@ -1788,7 +1840,7 @@ class FederationMethods(Group):
         return self._call("federation.join", {"ticket": ticket, "declaration": declaration})
 
     def pending(self) -> FederationPendingResult:
-        """List requests that wait for members' approval.
+        """List requests that are waiting for members' approval.
 
         Roles: admin, privacy_officer, auditor.
         Errors: federation.none.
@@ -1796,7 +1848,7 @@ class FederationMethods(Group):
         return self._call("federation.pending", {})
 
     def approve(self, *, requestId: str) -> PendingRequest:
-        """Approve a pending request in this organization's name.
+        """Approve a pending request on behalf of this organization.
 
         Roles: admin, privacy_officer.
         Errors: federation.request_not_found.
@@ -1804,7 +1856,7 @@ class FederationMethods(Group):
         return self._call("federation.approve", {"requestId": requestId})
 
     def reject(self, *, requestId: str, reason: str | None = None) -> PendingRequest:
-        """Reject a pending request in this organization's name.
+        """Reject a pending request on behalf of this organization.
 
         Roles: admin, privacy_officer.
         Errors: federation.request_not_found.
@@ -1812,7 +1864,7 @@ class FederationMethods(Group):
         return self._call("federation.reject", {"requestId": requestId, "reason": reason})
 
     def show(self) -> FederationView:
-        """Show the charter, its members, the quorum and how many members may be down.
+        """Show the charter, the members, the quorum and how many members can be offline.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: federation.none.
@@ -1820,7 +1872,7 @@ class FederationMethods(Group):
         return self._call("federation.show", {})
 
     def charter(self, *, version: int | None = None) -> CharterFile:
-        """Get a version of the charter as it was decided, with the federation's signature.
+        """Get a charter version exactly as agreed, with the federation's signature.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: federation.none, federation.version_not_found.
@@ -1836,7 +1888,7 @@ class FederationMethods(Group):
         return self._call("federation.leave", {})
 
     def expel(self, *, peer: str, reason: str) -> FederationJoinResult:
-        """Propose to expel a member; takes effect when a quorum approves.
+        """Propose expelling a member; this takes effect when a quorum approves.
 
         Roles: admin.
         Errors: federation.none, federation.not_member, federation.member_not_found.
@@ -1846,7 +1898,7 @@ class FederationMethods(Group):
 
 class KeysMethods(Group):
     def show(self) -> KeyView:
-        """Show the federation's threshold key, who holds it and what is being made.
+        """Show the federation's threshold key, its shareholders and any key generation in progress.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: federation.none.
@@ -1854,7 +1906,7 @@ class KeysMethods(Group):
         return self._call("keys.show", {})
 
     def refresh(self) -> KeyView:
-        """Request a renewal of all shares; the key stays the same.
+        """Request a refresh of all key shares; the key itself does not change.
 
         Roles: admin, privacy_officer.
         Errors: federation.none, keys.none, keys.no_share.
@@ -1862,7 +1914,7 @@ class KeysMethods(Group):
         return self._call("keys.refresh", {})
 
     def reshare(self, *, threshold: int | None = None, refreshDays: int | None = None, newKey: bool | None = None) -> FederationJoinResult:
-        """Propose another threshold, another period of renewal, or another key; a quorum must approve.
+        """Propose a new threshold, refresh period or key; a quorum must approve.
 
         Roles: admin.
         Errors: federation.none, federation.not_member, keys.bad_threshold, keys.no_change, keys.none.
@@ -1870,7 +1922,7 @@ class KeysMethods(Group):
         return self._call("keys.reshare", {"threshold": threshold, "refreshDays": refreshDays, "newKey": newKey})
 
     def recover(self) -> KeyView:
-        """Ask the other holders for this node's lost share now; they may have to approve.
+        """Ask the other shareholders to recover this node's lost share; they may need to approve.
 
         Roles: admin, privacy_officer.
         Errors: federation.none, keys.none.
@@ -1878,7 +1930,7 @@ class KeysMethods(Group):
         return self._call("keys.recover", {})
 
     def approve(self, *, member: str) -> KeyView:
-        """Approve the repair of a member's share, named by organization or peer id.
+        """Approve the recovery of a member's share, by organization name or peer ID.
 
         Roles: admin, privacy_officer.
         Errors: federation.none, keys.no_repair.
@@ -1888,7 +1940,7 @@ class KeysMethods(Group):
 
 class DataMethods(Group):
     def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None) -> DatasetDetail:
-        """Register a file as a data set, described by a catalog name or an inline description.
+        """Register a dataset, with a schema from the catalog or an inline schema.
 
         Roles: admin.
         Errors: data.exists, data.unreadable, data.bad_description, data.unknown_description, data.cannot_stream, data.bad_address, data.wrong_format, data.choose_sheet, data.past_limit, data.no_header, data.wrong_columns, data.not_numeric, data.unlikely_values, data.ambiguous_numbers, data.ambiguous_dates, data.bad_format, data.over_capacity, data.several_budgets, data.bad_budget_choice.
@@ -1896,14 +1948,14 @@ class DataMethods(Group):
         return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats})
 
     def list(self) -> DataListResult:
-        """List this organization's data sets.
+        """List this organization's datasets.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
         return self._call("data.list", {})
 
     def show(self, *, name: str) -> DatasetDetail:
-        """Show a data set: its columns, size and the jobs that use it.
+        """Show a dataset's columns, its size and the jobs that use it.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: data.not_found.
@@ -1911,7 +1963,7 @@ class DataMethods(Group):
         return self._call("data.show", {"name": name})
 
     def remove(self, *, name: str) -> DataRemoveResult:
-        """Forget a data set; the file and the record of its spent budget stay.
+        """Unregister a dataset; the file and the record of its spent budget are kept.
 
         Roles: admin.
         Errors: data.not_found.
@@ -1929,14 +1981,14 @@ class JobMethods(Group):
         return self._call("job.submit", {"spec": spec})
 
     def check(self, *, file: str) -> JobCheckResult:
-        """Check a job file against charter, policy and budget, and tell its cost; nothing is proposed or spent.
+        """Check a job file against the charter, policy and budget, and report its cost; nothing is proposed or spent.
 
         Roles: admin, data_scientist.
         """
         return self._call("job.check", {"file": file})
 
     def keys(self, *, job: str | None = None, spec: dict[str, Any] | None = None) -> JobKeysResult:
-        """Report how a job reads this organization's keys: to an admin, and for a proposed job to a privacy officer; empty for others.
+        """Report how a job parses this organization's keys; available to admins, and to privacy officers for proposed jobs, and otherwise empty.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: job.not_found, job.invalid.
@@ -1944,7 +1996,7 @@ class JobMethods(Group):
         return self._call("job.keys", {"job": job, "spec": spec})
 
     def plan(self, *, spec: dict[str, Any], records: int | None = None, roundTripMs: float | None = None, megabitsPerSecond: float | None = None, standIn: str | None = None, ceiling: float | None = None) -> JobPlan:
-        """Estimate what a job takes under each protocol that can carry it out, or forecast a training's accuracy; nothing is proposed.
+        """Estimate a job's cost under each supported protocol, or forecast a training job's accuracy; nothing is proposed.
 
         Roles: admin, data_scientist.
         Errors: job.invalid, job.one_protocol, policy.private_stand_in, federation.none.
@@ -1959,7 +2011,7 @@ class JobMethods(Group):
         return self._call("job.list", {})
 
     def show(self, *, job: str) -> JobDetail:
-        """Show a job: its spec, participants and rounds.
+        """Show a job's spec, participants and rounds.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: job.not_found.
@@ -1967,7 +2019,7 @@ class JobMethods(Group):
         return self._call("job.show", {"job": job})
 
     def status(self, *, job: str) -> JobStatusResult:
-        """Tell who is in a job's present round, whom it waits for and why.
+        """Show who is in a job's current round, who it is waiting for, and why.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: job.not_found.
@@ -1975,7 +2027,7 @@ class JobMethods(Group):
         return self._call("job.status", {"job": job})
 
     def rounds(self, *, job: str, first: int | None = None) -> JobRoundsResult:
-        """List a job's finished rounds from one on, counted from 0.
+        """List a job's finished rounds, starting at round `first` (zero-based).
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: job.not_found.
@@ -1983,7 +2035,7 @@ class JobMethods(Group):
         return self._call("job.rounds", {"job": job, "first": first})
 
     def approve(self, *, job: str) -> JobSummary:
-        """Accept a job in this organization's name.
+        """Accept a job on behalf of this organization.
 
         Roles: admin, privacy_officer.
         Errors: job.not_found, job.decided, job.refused_by_policy.
@@ -1991,7 +2043,7 @@ class JobMethods(Group):
         return self._call("job.approve", {"job": job})
 
     def reject(self, *, job: str, reason: str | None = None) -> JobSummary:
-        """Reject a job in this organization's name.
+        """Reject a job on behalf of this organization.
 
         Roles: admin, privacy_officer.
         Errors: job.not_found, job.decided.
@@ -1999,7 +2051,7 @@ class JobMethods(Group):
         return self._call("job.reject", {"job": job, "reason": reason})
 
     def abort(self, *, job: str, reason: str | None = None) -> JobSummary:
-        """Stop a job for good.
+        """Stop a job permanently.
 
         Roles: admin, data_scientist, privacy_officer.
         Errors: job.not_found, job.ended.
@@ -2007,7 +2059,7 @@ class JobMethods(Group):
         return self._call("job.abort", {"job": job, "reason": reason})
 
     def resume(self, *, job: str) -> JobSummary:
-        """Take up a waiting or failed job from its last agreed round.
+        """Resume a waiting or failed job from its last agreed round.
 
         Roles: admin, data_scientist.
         Errors: job.not_found, job.ended.
@@ -2015,7 +2067,7 @@ class JobMethods(Group):
         return self._call("job.resume", {"job": job})
 
     def continue_(self, *, job: str) -> JobSummary:
-        """Let a halted job continue: after a lost sum without noise, or at the yearly quota of queried keys.
+        """Allow a job to continue after it halted on a lost aggregate without noise, or at the yearly quota of queried keys.
 
         Roles: admin, privacy_officer.
         Errors: job.not_found, job.not_waiting.
@@ -2032,7 +2084,7 @@ class ModelMethods(Group):
         return self._call("model.list", {})
 
     def show(self, *, job: str) -> ModelDetail:
-        """Show the latest model of a job with its model card.
+        """Show a job's latest model and its model card.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: model.not_found.
@@ -2040,7 +2092,7 @@ class ModelMethods(Group):
         return self._call("model.show", {"job": job})
 
     def import_(self, *, path: str) -> ImportedModel:
-        """Read a model from a file, for jobs to go on from.
+        """Import a model from a file, for use as a job's starting model.
 
         Roles: admin.
         Errors: model.unreadable, learning.invalid_onnx, learning.invalid_safetensors, learning.invalid_layers_model, learning.invalid_model, learning.not_finite.
@@ -2048,7 +2100,7 @@ class ModelMethods(Group):
         return self._call("model.import", {"path": path})
 
     def export(self, *, job: str, format: Literal["onnx", "tfjs", "safetensors", "xgboost"], personal: bool | None = None) -> ModelExportResult:
-        """Name the files of a job's latest model in a format, with hashes and where to fetch them.
+        """List the files of a job's latest model in a given format, with their hashes and download paths.
 
         Roles: admin, data_scientist.
         Errors: model.not_found, model.no_personal, model.clustered, model.wrong_format.
@@ -2064,7 +2116,7 @@ class ModelMethods(Group):
         return self._call("model.predict", {"job": job, "rows": rows, "personal": personal})
 
     def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, against: str | None = None, personal: bool | None = None) -> ModelEvaluateResult:
-        """Measure a job's latest model on this organization's held-out records: exact, and not charged.
+        """Evaluate a job's latest model on this organization's test set; the metrics are exact and nothing is charged.
 
         Roles: admin, privacy_officer, auditor.
         Errors: model.not_found, model.clustered, data.not_found, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records.
@@ -2072,7 +2124,7 @@ class ModelMethods(Group):
         return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "against": against, "personal": personal})
 
     def proposeEvaluation(self, *, job: str, epsilon: float, delta: float, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, against: str | None = None, sites: bool | None = None, maximumRecordsPerSite: int | None = None) -> JobSummary:
-        """Propose a job that measures a finished model on all members' held-out records: noised and charged; job.show has the answer.
+        """Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
 
         Roles: admin, data_scientist.
         Errors: model.not_found, model.clustered, data.not_found, evaluation.other_records, evaluation.bad_groups, query.unknown_column, evaluation.not_released, job.invalid, federation.none.
@@ -2082,7 +2134,7 @@ class ModelMethods(Group):
 
 class MlflowMethods(Group):
     def status(self) -> MlflowStatusResult:
-        """Show what MLflow has of each training, and what is retried or withheld.
+        """Show which training jobs have been sent to MLflow, and which are being retried or withheld.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: mlflow.not_configured.
@@ -2090,7 +2142,7 @@ class MlflowMethods(Group):
         return self._call("mlflow.status", {})
 
     def test(self) -> MlflowTestResult:
-        """Create a run in MLflow, upload a file, read the registry, and delete the run.
+        """Test the MLflow connection: create a run, upload a file, read the registry, and delete the run.
 
         Roles: admin.
         Errors: mlflow.not_configured, mlflow.not_permitted, mlflow.unavailable, mlflow.refused, mlflow.bad_answer, mlflow.deleted_experiment, mlflow.no_artifact_proxy, egress.address_refused, egress.bad_file, egress.timeout, egress.unreachable.
@@ -2100,7 +2152,7 @@ class MlflowMethods(Group):
 
 class TrainerMethods(Group):
     def add(self, *, name: str, folder: str, start: TrainerAddStart | None = None) -> TrainerView:
-        """Approve the code in a folder to train for this organization.
+        """Approve the code in a folder as a trainer for this organization.
 
         Roles: admin.
         Errors: trainer.exists, trainer.unreadable_code.
@@ -2108,7 +2160,7 @@ class TrainerMethods(Group):
         return self._call("trainer.add", {"name": name, "folder": folder, "start": start})
 
     def list(self) -> TrainerListResult:
-        """List trainers, and which have a process attached.
+        """List trainers and whether each has a process attached.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
@@ -2131,7 +2183,7 @@ class TrainerMethods(Group):
         return self._call("trainer.check", {"name": name})
 
     def remove(self, *, name: str) -> DataRemoveResult:
-        """Remove a trainer, so that its code can no longer train.
+        """Remove a trainer and revoke the approval of its code.
 
         Roles: admin.
         Errors: trainer.not_found.
@@ -2141,7 +2193,7 @@ class TrainerMethods(Group):
 
 class OpeningMethods(Group):
     def request(self, *, description: str, capsule: OpeningRequestCapsule, again: bool | None = None) -> OpeningRequestResult:
-        """Ask the members to open a sealed file, or see how far that is; the file's key comes when enough agree.
+        """Ask the members to decrypt a file, or check that request; returns the file's key once enough members approve.
 
         Roles: admin, data_scientist.
         Errors: keys.none, seal.unreadable, seal.other_federation, seal.other_key.
@@ -2149,7 +2201,7 @@ class OpeningMethods(Group):
         return self._call("opening.request", {"description": description, "capsule": capsule, "again": again})
 
     def withdraw(self, *, request: str) -> OpeningRequestResult:
-        """End an own request to open a sealed file.
+        """Withdraw one of this organization's decryption requests.
 
         Roles: admin, data_scientist.
         Errors: opening.not_found.
@@ -2157,14 +2209,14 @@ class OpeningMethods(Group):
         return self._call("opening.withdraw", {"request": request})
 
     def list(self) -> OpeningListResult:
-        """List requests to open sealed files: own ones, and those that wait for this organization.
+        """List this organization's decryption requests, and those that await its approval.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
         return self._call("opening.list", {})
 
     def approve(self, *, request: str) -> OpeningListResultWaiting:
-        """Agree to open a sealed file in this organization's name.
+        """Approve a decryption request on behalf of this organization.
 
         Roles: admin, privacy_officer.
         Errors: opening.not_found.
@@ -2172,7 +2224,7 @@ class OpeningMethods(Group):
         return self._call("opening.approve", {"request": request})
 
     def reject(self, *, request: str, reason: str | None = None) -> OpeningListResultWaiting:
-        """Refuse to open a sealed file in this organization's name.
+        """Reject a decryption request on behalf of this organization.
 
         Roles: admin, privacy_officer.
         Errors: opening.not_found.
@@ -2180,7 +2232,7 @@ class OpeningMethods(Group):
         return self._call("opening.reject", {"request": request, "reason": reason})
 
     def log(self) -> OpeningLogResult:
-        """List what this organization has signed and opened with its share of the federation's key.
+        """List the signatures and decryptions that used this organization's key share.
 
         Roles: admin, privacy_officer, auditor.
         """
@@ -2189,14 +2241,14 @@ class OpeningMethods(Group):
 
 class InboxMethods(Group):
     def list(self) -> InboxListResult:
-        """List what waits for this organization's decision: jobs, changes of the charter, openings.
+        """List the jobs, charter changes and decryption requests that await this organization's decision.
 
         Roles: admin, privacy_officer, auditor.
         """
         return self._call("inbox.list", {})
 
     def show(self, *, request: str) -> InboxShowResult:
-        """Show a waiting request: purpose, columns, privacy, its cost here, and what others decided.
+        """Show a pending request's purpose, columns, privacy and local cost, and other members' decisions.
 
         Roles: admin, privacy_officer, auditor.
         Errors: inbox.not_found.
@@ -2204,7 +2256,7 @@ class InboxMethods(Group):
         return self._call("inbox.show", {"request": request})
 
     def forecast(self, *, request: str) -> InboxForecastResult:
-        """Forecast the accuracy of a training that waits; no records are read, and nothing is charged.
+        """Forecast the accuracy of a pending training job, without reading records or charging a budget.
 
         Roles: admin, privacy_officer.
         Errors: inbox.not_found.
@@ -2214,7 +2266,7 @@ class InboxMethods(Group):
 
 class QueryMethods(Group):
     def ask(self, *, dataset: str, query: dict[str, Any]) -> LocalAnswer:
-        """Ask this organization's own records; charged to the data set's budget, answered with noise.
+        """Run a differentially private query on a local dataset, and charge its budget.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, query.invalid, query.unknown_column, query.not_numeric, query.not_categorical, query.delta_too_small, policy.epsilon, policy.many_records, budget.exceeded.
@@ -2222,7 +2274,7 @@ class QueryMethods(Group):
         return self._call("query.ask", {"dataset": dataset, "query": query})
 
     def release(self, *, dataset: str, release: dict[str, Any]) -> LocalRelease:
-        """Release answers to several queries of this organization's records by the exponential mechanism.
+        """Answer several queries on a local dataset with the exponential mechanism.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, query.invalid, query.unknown_column, query.not_numeric, query.not_categorical, query.bad_domain, policy.epsilon, budget.exceeded.
@@ -2240,7 +2292,7 @@ class TrainMethods(Group):
         return self._call("train.open", {"dataset": dataset, "file": file})
 
     def check(self, *, dataset: str, spec: dict[str, Any], stream: bool | None = None, measurement: TrainCheckMeasurement | None = None, queryEpsilon: float | None = None) -> DataRemoveResult:
-        """Check a single-site job, and the releases before it, against policy and budget; nothing is spent.
+        """Check a single-organization job, and the releases before it, against the policy and budget; nothing is spent.
 
         Roles: admin.
         Errors: data.not_found, job.invalid, policy.epsilon, policy.delta, policy.memory, budget.exceeded.
@@ -2258,7 +2310,7 @@ class TrainMethods(Group):
 
 class BudgetMethods(Group):
     def show(self, *, dataset: str | None = None) -> BudgetShowResult:
-        """Show the privacy budget of one account or of all data sets: limits, spent, charges.
+        """Show the limits, spending and charges of one account, or the budgets of all datasets.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: budget.not_found.
@@ -2266,7 +2318,7 @@ class BudgetMethods(Group):
         return self._call("budget.show", {"dataset": dataset})
 
     def tree(self) -> BudgetTreeResult:
-        """List all accounts, each after the one above it.
+        """List all accounts, parents before their children.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
@@ -2281,7 +2333,7 @@ class BudgetMethods(Group):
         return self._call("budget.set", {"dataset": dataset, "epsilon": epsilon, "delta": delta})
 
     def open(self, *, account: str, kind: Literal["federation", "organization", "unit", "dataset", "job"], epsilon: float, delta: float, parent: str | None = None, composition: Literal["adaptive", "planned"] | None = None, children: Literal["sequential", "disjoint"] | None = None, expiresAt: str | None = None, renewEveryDays: int | None = None) -> BudgetAccount:
-        """Open an account: of a federation share, organization, unit, data set or job.
+        """Open an account for a federation share, organization, unit, dataset or job.
 
         Roles: admin, privacy_officer.
         Errors: budget.account_exists, budget.bad_place, budget.not_found.
@@ -2289,7 +2341,7 @@ class BudgetMethods(Group):
         return self._call("budget.open", {"account": account, "kind": kind, "epsilon": epsilon, "delta": delta, "parent": parent, "composition": composition, "children": children, "expiresAt": expiresAt, "renewEveryDays": renewEveryDays})
 
     def place(self, *, account: str, parent: str) -> BudgetAccount:
-        """Put an account, with all it has spent, below another one.
+        """Move an account and its spending under another account.
 
         Roles: admin, privacy_officer.
         Errors: budget.bad_place, budget.in_use, budget.not_found.
@@ -2297,7 +2349,7 @@ class BudgetMethods(Group):
         return self._call("budget.place", {"account": account, "parent": parent})
 
     def delegate(self, *, account: str, epsilon: float, delta: float) -> BudgetAccount:
-        """Set a part of the parent's limits aside for an account; they become its limits.
+        """Reserve part of the parent's limits for an account, and make that the account's limits.
 
         Roles: admin, privacy_officer.
         Errors: budget.exceeded, budget.in_use, budget.below_spent, budget.bad_place, budget.not_found.
@@ -2305,7 +2357,7 @@ class BudgetMethods(Group):
         return self._call("budget.delegate", {"account": account, "epsilon": epsilon, "delta": delta})
 
     def transfer(self, *, from_: str, to: str, epsilon: float, delta: float | None = None) -> BudgetTreeResult:
-        """Move limits from one account to a sibling.
+        """Transfer part of an account's limits to a sibling.
 
         Roles: admin, privacy_officer.
         Errors: budget.bad_transfer, budget.below_spent, budget.not_found.
@@ -2313,7 +2365,7 @@ class BudgetMethods(Group):
         return self._call("budget.transfer", {"from": from_, "to": to, "epsilon": epsilon, "delta": delta})
 
     def freeze(self, *, account: str, reason: str | None = None) -> BudgetAccount:
-        """Let nothing be charged to an account and what is below it.
+        """Block all charges to an account and its descendants.
 
         Roles: admin, privacy_officer.
         Errors: budget.not_found.
@@ -2321,7 +2373,7 @@ class BudgetMethods(Group):
         return self._call("budget.freeze", {"account": account, "reason": reason})
 
     def unfreeze(self, *, account: str) -> BudgetAccount:
-        """Let a frozen account be charged again.
+        """Allow charges to a frozen account again.
 
         Roles: admin, privacy_officer.
         Errors: budget.not_found.
@@ -2329,7 +2381,7 @@ class BudgetMethods(Group):
         return self._call("budget.unfreeze", {"account": account})
 
     def expire(self, *, account: str, expiresAt: str) -> BudgetAccount:
-        """Set the time from which nothing may be charged to an account.
+        """Set the time after which an account cannot be charged.
 
         Roles: admin, privacy_officer.
         Errors: budget.not_found.
@@ -2337,7 +2389,7 @@ class BudgetMethods(Group):
         return self._call("budget.expire", {"account": account, "expiresAt": expiresAt})
 
     def renew(self, *, account: str) -> BudgetAccount:
-        """Begin a new period of an account: its limits count anew, its lifetime figure goes on.
+        """Start a new period for an account; spending resets against its limits, but its lifetime total continues.
 
         Roles: admin, privacy_officer.
         Errors: budget.bad_place, budget.exceeded, budget.not_found.
@@ -2345,7 +2397,7 @@ class BudgetMethods(Group):
         return self._call("budget.renew", {"account": account})
 
     def limit(self, *, account: str, analyst: str, epsilon: float | None = None) -> BudgetAccount:
-        """Limit what one analyst may spend of an account, or lift that limit.
+        """Set or remove a limit on one analyst's spending from an account.
 
         Roles: admin, privacy_officer.
         Errors: budget.not_found.
@@ -2353,7 +2405,7 @@ class BudgetMethods(Group):
         return self._call("budget.limit", {"account": account, "analyst": analyst, "epsilon": epsilon})
 
     def report(self, *, account: str | None = None, job: str | None = None, mechanism: str | None = None, since: str | None = None, until: str | None = None, latestJobs: int | None = None) -> BudgetReport:
-        """Sum charges up by data set, job, mechanism and part of the data, over a time.
+        """Total the charges of a period by dataset, job, mechanism and data partition.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: budget.not_found.
@@ -2361,7 +2413,7 @@ class BudgetMethods(Group):
         return self._call("budget.report", {"account": account, "job": job, "mechanism": mechanism, "since": since, "until": until, "latestJobs": latestJobs})
 
     def state(self, *, account: str, ceiling: float | None = None, show: List[str] | None = None) -> StatedBudget:
-        """State a data set's budget in commitments, signed, with what a proof that it is kept is made of.
+        """Get signed commitments to a dataset's budget, with the inputs for a proof that it is within its limit.
 
         Roles: admin, privacy_officer.
         Errors: budget.not_found, budget.unprovable.
@@ -2369,21 +2421,21 @@ class BudgetMethods(Group):
         return self._call("budget.state", {"account": account, "ceiling": ceiling, "show": show})
 
     def clock(self) -> BudgetTime:
-        """Which time budgets are renewed by, and whether the clock has jumped.
+        """Show the time that budget renewals use, and whether the clock has jumped.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
         return self._call("budget.clock", {})
 
     def confirmClock(self) -> BudgetTime:
-        """Say that the node's clock is right, after it has jumped.
+        """Confirm that the node's clock is correct after a jump.
 
         Roles: admin, privacy_officer.
         """
         return self._call("budget.confirmClock", {})
 
     def audit(self) -> BudgetAudit:
-        """Replay the journal and compare what was charged with what was executed.
+        """Replay the journal and compare the charges with the executed mechanisms.
 
         Roles: admin, privacy_officer, auditor.
         """
@@ -2392,14 +2444,14 @@ class BudgetMethods(Group):
 
 class AuditMethods(Group):
     def entries(self, *, from_: int | None = None, to: int | None = None, limit: int | None = None, types: List[str] | None = None, job: str | None = None, dataset: str | None = None, actor: str | None = None, since: str | None = None, until: str | None = None, waitSeconds: int | None = None) -> AuditEntriesResult:
-        """Read the audit log: the newest entries that match, or those from an index on; `next` is where to go on.
+        """List the newest matching audit log entries, or those from a given index; pass `next` to continue.
 
         Roles: admin, privacy_officer, auditor.
         """
         return self._call("audit.entries", {"from": from_, "to": to, "limit": limit, "types": types, "job": job, "dataset": dataset, "actor": actor, "since": since, "until": until, "waitSeconds": waitSeconds})
 
     def show(self, *, index: int) -> AuditShowResult:
-        """Show one entry of the audit log, with its hash in the tree.
+        """Show one audit log entry with its Merkle leaf hash.
 
         Roles: admin, privacy_officer, auditor.
         Errors: audit.not_found.
@@ -2407,7 +2459,7 @@ class AuditMethods(Group):
         return self._call("audit.show", {"index": index})
 
     def checkpoint(self, *, member: str | None = None) -> AuditCheckpointResult:
-        """A cosigned checkpoint of this node's log, or the last of a member's log that it has witnessed.
+        """Get a cosigned checkpoint of this node's log, or the latest checkpoint that it witnessed for a member.
 
         Roles: admin, privacy_officer, auditor.
         Errors: audit.log_not_found, audit.ambiguous.
@@ -2415,7 +2467,7 @@ class AuditMethods(Group):
         return self._call("audit.checkpoint", {"member": member})
 
     def policy(self, *, member: str | None = None) -> AuditPolicyResult:
-        """The keys of a log and of its witnesses, and how many must cosign.
+        """Get the public keys of a log and its witnesses, and the required number of cosignatures.
 
         Roles: admin, privacy_officer, auditor.
         Errors: audit.log_not_found, audit.ambiguous, audit.not_ready.
@@ -2423,14 +2475,14 @@ class AuditMethods(Group):
         return self._call("audit.policy", {"member": member})
 
     def witnesses(self) -> AuditWitnessesResult:
-        """How far each member's log is cosigned, and alarms with their evidence.
+        """Show how much of each member's log is cosigned, and any alarms with their evidence.
 
         Roles: admin, privacy_officer, auditor.
         """
         return self._call("audit.witnesses", {})
 
     def export(self, *, from_: int | None = None, to: int | None = None, knownSizes: List[int] | None = None) -> AuditExportResult:
-        """The header of a bundle that verifies offline; the lines of `audit.leaves` follow it.
+        """Get the header of an audit bundle for offline verification; append the lines from `audit.leaves`.
 
         Roles: admin, privacy_officer, auditor.
         Errors: audit.not_found, audit.unsigned.
@@ -2438,7 +2490,7 @@ class AuditMethods(Group):
         return self._call("audit.export", {"from": from_, "to": to, "knownSizes": knownSizes})
 
     def leaves(self, *, from_: int, to: int) -> AuditLeavesResult:
-        """Entries as they were hashed, one on each line, about 4 MiB at a time.
+        """Get entries exactly as they were hashed, one per line, about 4 MiB per call.
 
         Roles: admin, privacy_officer, auditor.
         Errors: audit.not_found.
@@ -2446,7 +2498,7 @@ class AuditMethods(Group):
         return self._call("audit.leaves", {"from": from_, "to": to})
 
     def prove(self, *, index: int) -> AuditProveResult:
-        """Prove one entry to somebody who may not see the others.
+        """Get an inclusion proof for one entry, without revealing the others.
 
         Roles: admin, privacy_officer, auditor.
         Errors: audit.not_found, audit.unsigned.
@@ -2454,7 +2506,7 @@ class AuditMethods(Group):
         return self._call("audit.prove", {"index": index})
 
     def verify(self) -> AuditVerifyResult:
-        """Hash the stored log again, and compare it with every checkpoint.
+        """Rehash the stored log and compare it with every checkpoint.
 
         Roles: admin, privacy_officer, auditor.
         """
@@ -2463,7 +2515,7 @@ class AuditMethods(Group):
 
 class PrivacyMethods(Group):
     def plan(self, *, epsilon: float, delta: float, phases: List[PrivacyPlanPhases], strategy: Literal["uniform", "increasing", "decreasing", "geometric", "sensitivity_proportional", "optimal"] | None = None, ratio: float | None = None) -> Allocation:
-        """Divide epsilon and delta over phases or rounds; the accountant says what it adds up to.
+        """Allocate epsilon and delta across phases or rounds, and report the composed total.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: privacy.bad_plan, privacy.unreachable_target.
@@ -2471,7 +2523,7 @@ class PrivacyMethods(Group):
         return self._call("privacy.plan", {"epsilon": epsilon, "delta": delta, "phases": phases, "strategy": strategy, "ratio": ratio})
 
     def cost(self, *, dataset: str, samplingProbability: float, noiseMultiplier: float, rounds: int) -> Cost:
-        """What rounds of training would cost a data set's budget, and how many still fit; charges nothing.
+        """Estimate what training rounds would cost a dataset's budget, and how many still fit; nothing is charged.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: data.not_found.
@@ -2479,7 +2531,7 @@ class PrivacyMethods(Group):
         return self._call("privacy.cost", {"dataset": dataset, "samplingProbability": samplingProbability, "noiseMultiplier": noiseMultiplier, "rounds": rounds})
 
     def forecast(self, *, dataset: str, windowDays: float | None = None) -> ForecastView:
-        """When a data set's budget is gone if charges go on as lately, by composition.
+        """Forecast when a dataset's budget will run out at the recent rate of charges.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: data.not_found.
@@ -2487,14 +2539,14 @@ class PrivacyMethods(Group):
         return self._call("privacy.forecast", {"dataset": dataset, "windowDays": windowDays})
 
     def exhaustion(self, *, windowDays: float | None = None) -> Exhaustion:
-        """When the budget of each data set is gone, by its own limit or one above it.
+        """Forecast when each dataset will reach its own limit or that of a parent account.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
         return self._call("privacy.exhaustion", {"windowDays": windowDays})
 
     def optimize(self, *, epsilon: float, delta: float, records: int, parameters: int, utilityLimit: float | None = None, clipping: List[PrivacyOptimizeClipping] | None = None, largestWork: float | None = None, samplingProbabilities: List[float] | None = None, rounds: List[int] | None = None, frontier: List[float] | None = None) -> Optimization:
-        """Sampling, rounds and noise that leave most of the signal within a target, and by how much a utility limit is met or missed.
+        """Find the sampling rate, rounds and noise that preserve the most signal within a privacy target, and the margin to a utility limit.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: privacy.bad_plan, privacy.unreachable_target.
@@ -2502,7 +2554,7 @@ class PrivacyMethods(Group):
         return self._call("privacy.optimize", {"epsilon": epsilon, "delta": delta, "records": records, "parameters": parameters, "utilityLimit": utilityLimit, "clipping": clipping, "largestWork": largestWork, "samplingProbabilities": samplingProbabilities, "rounds": rounds, "frontier": frontier})
 
     def audit(self, *, dataset: str, spec: dict[str, Any], attacker: Literal["sums", "model"] | None = None, canaries: int | None = None, rounds: int | None = None, participants: int | None = None, corruption: int | None = None, significance: float | None = None) -> AuditView:
-        """Train once with canaries on this node's own records and test the job's privacy claim; nothing leaves.
+        """Test a job's privacy claim by training once with canaries on this node's records; no data leaves the node.
 
         Roles: admin, privacy_officer.
         Errors: data.not_found, job.invalid, audit.nothing_claimed, audit.unsupported.
@@ -2512,7 +2564,7 @@ class PrivacyMethods(Group):
 
 class ComplianceMethods(Group):
     def status(self, *, job: str | None = None, account: str | None = None, federation: str | None = None, from_: str | None = None, to: str | None = None, laws: List[Literal["gdpr", "hipaa", "ccpa"]] | None = None, observe: bool | None = None) -> ComplianceStatusResult:
-        """Where each control stands, with its checks, their entries and its attestations.
+        """Show the state of each control, with its checks, evidence and attestations.
 
         Roles: admin, privacy_officer, auditor.
         Errors: compliance.scope_not_found, compliance.bad_period.
@@ -2520,7 +2572,7 @@ class ComplianceMethods(Group):
         return self._call("compliance.status", {"job": job, "account": account, "federation": federation, "from": from_, "to": to, "laws": laws, "observe": observe})
 
     def attest(self, *, attestation: str, role: str, documentSha256: str, reference: str | None = None, expiresAt: str | None = None) -> ComplianceStatusResultLawsControlsAttestations:
-        """Attest a statement of a control in a named role, with a document's hash and an expiry.
+        """File an attestation for a control in a named role, with a document hash and an expiry.
 
         Roles: admin, privacy_officer.
         Errors: compliance.attestation_not_found, compliance.wrong_role, compliance.bad_expiry.
@@ -2528,7 +2580,7 @@ class ComplianceMethods(Group):
         return self._call("compliance.attest", {"attestation": attestation, "role": role, "documentSha256": documentSha256, "reference": reference, "expiresAt": expiresAt})
 
     def withdraw(self, *, attestation: str) -> ComplianceStatusResultLawsControlsAttestations:
-        """Take an attestation back.
+        """Withdraw an attestation.
 
         Roles: admin, privacy_officer.
         Errors: compliance.attestation_not_found.
@@ -2543,7 +2595,7 @@ class ComplianceMethods(Group):
         return self._call("compliance.profile", {"name": name, "country": country, "roles": roles, "contact": contact})
 
     def applicability(self, *, subject: str, excludedBecause: str | None = None) -> ComplianceProfileResult:
-        """Declare a law or a conditional control not applicable; without a reason, applicable again.
+        """Declare a law or conditional control not applicable; omit the reason to make it applicable again.
 
         Roles: admin, privacy_officer.
         Errors: compliance.control_not_found, compliance.always_applies.
@@ -2551,7 +2603,7 @@ class ComplianceMethods(Group):
         return self._call("compliance.applicability", {"subject": subject, "excludedBecause": excludedBecause})
 
     def agreement(self, *, member: str, documentSha256: str, country: str, validFrom: str, expiresAt: str, reference: str | None = None, transferInstrument: str | None = None) -> ComplianceProfileResult:
-        """File the contract with another member, by its hash and its term.
+        """Record a contract with another member by its hash and term.
 
         Roles: admin, privacy_officer.
         Errors: compliance.member_not_found, compliance.bad_expiry.
@@ -2559,7 +2611,7 @@ class ComplianceMethods(Group):
         return self._call("compliance.agreement", {"member": member, "documentSha256": documentSha256, "country": country, "validFrom": validFrom, "expiresAt": expiresAt, "reference": reference, "transferInstrument": transferInstrument})
 
     def review(self, *, through: int, documentSha256: str, reference: str | None = None) -> ComplianceProfileResult:
-        """Declare alarms, crashes and bursts of failed calls reviewed, up to an entry of the audit log.
+        """Mark alarms, crashes and bursts of failed calls as reviewed, up to an audit log entry.
 
         Roles: admin, privacy_officer.
         Errors: audit.not_found.
@@ -2567,14 +2619,14 @@ class ComplianceMethods(Group):
         return self._call("compliance.review", {"through": through, "documentSha256": documentSha256, "reference": reference})
 
     def records(self, *, kind: Literal["jobs", "budgets", "executions", "participants", "sessions", "compliance"], job: str | None = None, after: str | None = None, limit: int | None = None) -> ComplianceRecordsResult:
-        """A page of the kept records of jobs, budgets, executions, participants, sessions or compliance.
+        """Get a page of stored records of jobs, budgets, executions, participants, sessions or compliance.
 
         Roles: admin, privacy_officer, auditor.
         """
         return self._call("compliance.records", {"kind": kind, "job": job, "after": after, "limit": limit})
 
     def report(self, *, job: str | None = None, account: str | None = None, federation: str | None = None, from_: str | None = None, to: str | None = None, laws: List[Literal["gdpr", "hipaa", "ccpa"]] | None = None, format: Literal["html", "pdf", "json", "oscal", "dpv", "csv"] | None = None, table: Literal["controls", "processing", "impact", "jobs", "disclosures", "exports", "requests", "erasures"] | None = None, logSize: int | None = None) -> ComplianceReportResult:
-        """Controls and registers as a file: HTML, PDF, JSON, OSCAL, DPV or CSV.
+        """Generate a report of controls and registers as HTML, PDF, JSON, OSCAL, DPV or CSV.
 
         Roles: admin, privacy_officer, auditor.
         Errors: compliance.scope_not_found, compliance.bad_period, compliance.empty_period, compliance.entries_not_found, compliance.report_too_large.
@@ -2584,7 +2636,7 @@ class ComplianceMethods(Group):
 
 class ProcessingMethods(Group):
     def state(self, *, dataset: str, statement: ProcessingStateStatement) -> ProcessingStateStatement:
-        """State purpose, legal basis, categories or retention of a data set; what is left out stays.
+        """Record a dataset's purpose, legal basis, categories or retention; omitted fields keep their values.
 
         Roles: admin, privacy_officer.
         Errors: data.not_found.
@@ -2592,7 +2644,7 @@ class ProcessingMethods(Group):
         return self._call("processing.state", {"dataset": dataset, "statement": statement})
 
     def show(self, *, dataset: str) -> ProcessingStateStatement:
-        """Show what has been stated of a data set.
+        """Show a dataset's processing statement.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: data.not_found.
@@ -2602,7 +2654,7 @@ class ProcessingMethods(Group):
 
 class RequestMethods(Group):
     def open(self, *, law: Literal["gdpr", "hipaa", "ccpa"], right: Literal["access", "correction", "erasure", "restriction", "portability", "objection", "opt_out", "accounting"], receivedOn: str | None = None, dataset: str | None = None) -> RequestOpenResult:
-        """Enter an individual's request; answers with a random reference and the deadline.
+        """Record a data subject request; returns a random reference and the deadline.
 
         Roles: admin, privacy_officer.
         Errors: compliance.unknown_right, compliance.future_request, data.not_found.
@@ -2610,7 +2662,7 @@ class RequestMethods(Group):
         return self._call("request.open", {"law": law, "right": right, "receivedOn": receivedOn, "dataset": dataset})
 
     def extend(self, *, reference: str) -> RequestOpenResult:
-        """Extend the time for a request's answer, once and as far as its law allows.
+        """Extend a request's deadline, once and by as much as its law allows.
 
         Roles: admin, privacy_officer.
         Errors: compliance.request_not_found, compliance.already_closed, compliance.not_extendable.
@@ -2618,7 +2670,7 @@ class RequestMethods(Group):
         return self._call("request.extend", {"reference": reference})
 
     def close(self, *, reference: str, outcome: Literal["fulfilled", "partly_fulfilled", "denied", "no_records", "withdrawn"]) -> RequestOpenResult:
-        """Enter that a request was answered.
+        """Record that a request has been answered.
 
         Roles: admin, privacy_officer.
         Errors: compliance.request_not_found, compliance.already_closed.
@@ -2626,7 +2678,7 @@ class RequestMethods(Group):
         return self._call("request.close", {"reference": reference, "outcome": outcome})
 
     def list(self) -> RequestListResult:
-        """List requests of individuals, the earliest deadline first.
+        """List data subject requests, earliest deadline first.
 
         Roles: admin, privacy_officer, auditor.
         """
@@ -2635,7 +2687,7 @@ class RequestMethods(Group):
 
 class ErasureMethods(Group):
     def list(self, *, dataset: str) -> ErasureListResult:
-        """List the jobs whose models or results contain a data set, also through the models they started from.
+        """List the jobs whose models or results depend on a dataset, including through their starting models.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: data.not_found.
@@ -2643,7 +2695,7 @@ class ErasureMethods(Group):
         return self._call("erasure.list", {"dataset": dataset})
 
     def order(self, *, dataset: str, reference: str | None = None, shared: bool | None = None) -> ErasureOrderResult:
-        """Withdraw a data set: remove it, stop its jobs, and mark what contains it for retraining.
+        """Withdraw a dataset: unregister it, stop its jobs, and mark dependent models and results for retraining.
 
         Roles: admin, privacy_officer.
         Errors: data.not_found, compliance.shared_budget, compliance.request_not_found, compliance.already_closed.
@@ -2651,7 +2703,7 @@ class ErasureMethods(Group):
         return self._call("erasure.order", {"dataset": dataset, "reference": reference, "shared": shared})
 
     def retrain(self, *, job: str, start: str | Literal["random"] | None = None) -> ErasureRetrainResult:
-        """Propose a job again, without the withdrawn records; `start` is a model's hash, or `random`.
+        """Propose a job again without the withdrawn records; `start` is a model hash or `random`.
 
         Roles: admin, data_scientist, privacy_officer.
         Errors: job.not_found, compliance.not_affected, compliance.already_retrained, compliance.same_records, compliance.affected_start, policy.second_person.
@@ -2661,14 +2713,14 @@ class ErasureMethods(Group):
 
 class AlertMethods(Group):
     def list(self, *, resolved: bool | None = None) -> AlertListResult:
-        """List alerts, and what each route is still owed.
+        """List alerts, and each route's pending notifications.
 
         Roles: admin, privacy_officer, auditor.
         """
         return self._call("alert.list", {"resolved": resolved})
 
     def resolve(self, *, id: str) -> ComplianceRecordsResultRecords:
-        """End an alert about an event that has been dealt with.
+        """Resolve an alert about an event that has been handled.
 
         Roles: admin, privacy_officer.
         Errors: alert.not_found, alert.still_holds.
@@ -2676,7 +2728,7 @@ class AlertMethods(Group):
         return self._call("alert.resolve", {"id": id})
 
     def test(self, *, route: str | None = None) -> AlertTestResult:
-        """Send a test alert, and enter in the audit log whether it was delivered.
+        """Send a test alert and record the outcome in the audit log.
 
         Roles: admin, privacy_officer.
         Errors: alert.route_not_found.
@@ -2684,7 +2736,7 @@ class AlertMethods(Group):
         return self._call("alert.test", {"route": route})
 
     def retry(self, *, route: str | None = None) -> AlertRetryResult:
-        """Try waiting and undeliverable notifications again now.
+        """Retry pending and undeliverable notifications now.
 
         Roles: admin, privacy_officer.
         Errors: alert.route_not_found.
@@ -2694,7 +2746,7 @@ class AlertMethods(Group):
 
 class TuningMethods(Group):
     def start(self, *, spec: dict[str, Any], tuning: dict[str, Any]) -> TuningView:
-        """Try settings of a job on this organization's own records, a secret number of times; charged whole before the first trial.
+        """Tune a job's hyperparameters on a local dataset with a secret number of trials; the full cost is charged before the first trial.
 
         Roles: admin, data_scientist.
         Errors: job.invalid, tuning.unsupported, tuning.unreachable_target, data.not_found, budget.exceeded.
@@ -2702,7 +2754,7 @@ class TuningMethods(Group):
         return self._call("tuning.start", {"spec": spec, "tuning": tuning})
 
     def show(self, *, tuning: str) -> TuningView:
-        """How a tuning stands, and the settings it chose.
+        """Show the state of a tuning run and the settings that it chose.
 
         Roles: admin, data_scientist.
         Errors: tuning.not_found.
@@ -2712,7 +2764,7 @@ class TuningMethods(Group):
 
 class TokenMethods(Group):
     def create(self, *, name: str, role: Literal["admin", "data_scientist", "privacy_officer", "auditor"], expiresInDays: int | None = None) -> TokenCreateResult:
-        """Create an access token; its text is shown this once and not stored.
+        """Create an access token; its secret is returned once and is not stored.
 
         Roles: admin.
         Errors: token.exists, token.too_many.
@@ -2727,7 +2779,7 @@ class TokenMethods(Group):
         return self._call("token.list", {})
 
     def rotate(self, *, token: str) -> TokenCreateResult | TokenRotateResult2:
-        """Replace a token by a new one of the same name, role and lifetime; the old one ends. The data directory's own goes into its file.
+        """Replace a token with a new one of the same name, role and lifetime, and revoke the old one; the data directory's token is written to its file.
 
         Roles: admin.
         Errors: token.not_found.
@@ -2735,7 +2787,7 @@ class TokenMethods(Group):
         return self._call("token.rotate", {"token": token})
 
     def revoke(self, *, id: str) -> TokenView:
-        """Revoke an access token by its id; streams opened with it end.
+        """Revoke an access token by ID, and close its event streams.
 
         Roles: admin.
         Errors: token.not_found.
@@ -2745,7 +2797,7 @@ class TokenMethods(Group):
 
 class DashboardMethods(Group):
     def link(self, *, role: Literal["admin", "data_scientist", "privacy_officer", "auditor"] | None = None, origin: str | None = None) -> DashboardLinkResult:
-        """Make a link that signs a browser in to the dashboard, once and within five minutes.
+        """Create a single-use dashboard sign-in link that expires in five minutes.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: dashboard.disabled, dashboard.unavailable, rpc.port_taken.
