@@ -10,61 +10,64 @@ export interface PsiOptions {
 	readonly jobId: string;
 	/** The two organizations, in an order that is the same for both. */
 	readonly parties: readonly [PeerId, PeerId];
-	/** Of everything that they agree on. */
+	/** The hash of everything that the parties must agree on. */
 	readonly planHash: Uint8Array;
-	/** Who learns the result. */
+	/** The parties that learn the result. */
 	readonly recipients: readonly PeerId[];
-	/** They learn the number of common keys alone: tags go back in an order that tells nothing. */
+	/** Whether recipients learn only the size of the intersection. Tags are then returned sorted. */
 	readonly countsOnly: boolean;
 	/**
-	 * Neither keeps to the protocol for certain: both commit to their keys before either sees the other's, and prove that
-	 * one secret was used on all that goes back.
+	 * Whether each party commits to its keys before seeing the other's, and proves that all its answers use one
+	 * secret.
 	 */
 	readonly commits?: boolean;
 	/** The other party is answered in one exchange only, as it always is with `countsOnly`. */
 	readonly answersOnce?: boolean;
-	/** The longest list of the other organization that is taken. */
+	/** The maximum length of the other party's list. */
 	readonly maximumKeys: number;
-	/** After it people are told that the other organization is silent. */
+	/** The time after which the other party is reported as silent. */
 	readonly phaseTimeoutMs: number;
 	/** For nonces, and for the secrets that keys are blinded by. */
 	readonly random: RandomBytes;
 	/** The journal's records of this job, in order. */
 	readonly promises: readonly Uint8Array[];
-	/** What a crash has left of an exchange; it goes on if the other organization still knows it. */
+	/** The exchange that a crash interrupted. It resumes if the other party still knows it. */
 	readonly interrupted?: InterruptedExchange | undefined;
 }
 
-/** What names an exchange, and the secret of it alone. */
+/** An exchange's identity and this party's secret for it. */
 export interface ExchangeSecrets {
-	/** Of the exchange: it follows from a nonce of each. */
+	/** Derived from both parties' nonces. */
 	readonly id: Uint8Array;
-	/** This organization's. */
+	/** This party's nonce. */
 	readonly nonce: Uint8Array;
 	/**
-	 * What keys are multiplied by. It stays with the one list that was made for it: under two lists the other
-	 * organization would see which keys have come and gone between them.
+	 * The blinding scalar. It is used for one list only, because the other party would learn the difference
+	 * between two.
 	 */
 	readonly blind: Uint8Array;
 }
 
-/** What an organization binds itself to before it sees any keys: its list, and its secret. */
+/** A party's commitment to its list and its secret, made before it sees any keys. */
 export interface Commitment {
 	/** The group's generator, times the secret. */
 	readonly key: Uint8Array;
-	/** Of the Merkle tree over the chunks of its blinded keys. */
+	/** The Merkle root over the chunks of the blinded keys. */
 	readonly root: Uint8Array;
 	readonly chunks: number;
 }
 
 export interface InterruptedExchange extends ExchangeSecrets {
-	/** Own keys, as they were hashed for it. */
+	/** The length of this party's hashed list. */
 	readonly keys: number;
 	readonly attempt?: number | undefined;
-	/** Chunks of the other organization's keys that are blinded, and of own ones that have come back. */
+	/**
+	 * The other party's chunks that have been blinded again. `own` lists this party's chunks that have been
+	 * returned.
+	 */
 	readonly others: readonly number[];
 	readonly own: readonly number[];
-	/** The other organization's. */
+	/** The other party's commitment. */
 	readonly theirs?: Commitment | undefined;
 }
 
@@ -78,48 +81,50 @@ export interface ListLength {
 /** Hash all keys, and draw the noise if there is any. */
 export type HashTask = { readonly kind: "hash" };
 
-/** Work for whoever holds the records, and the lists of an exchange: of them the machine knows chunk numbers alone. */
+/**
+ * The tasks of the host, which holds the records and the lists. The state machine tracks only chunk numbers.
+ */
 export type PsiTask =
 	| HashTask
-	/** Of earlier exchanges nothing is needed any more. */
+	/** Starts an exchange and discards earlier ones. */
 	| { readonly kind: "open"; readonly secrets: ExchangeSecrets }
-	/** Own keys, all of them, times the blind. */
+	/** Blinds all local keys and commits to them. */
 	| { readonly kind: "commit"; readonly blind: Uint8Array }
-	/** What the other organization commits to is kept. */
+	/** Stores the other party's commitment. */
 	| { readonly kind: "trust"; readonly theirs: Commitment }
-	/** Own keys of a chunk, times the blind. */
+	/** Blinds one chunk of local keys. */
 	| { readonly kind: "blind"; readonly chunk: number; readonly blind: Uint8Array }
-	/** The other's blinded keys, times the blind; what comes of it is kept. */
+	/** Blinds a chunk of the other party's blinded keys, and stores the result. */
 	| {
 			readonly kind: "blindAgain";
 			readonly chunk: number;
 			readonly points: Uint8Array;
 			readonly blind: Uint8Array;
 			readonly length: ListLength;
-			/** That they are of the list that it committed to. */
+			/** The Merkle path that ties the chunk to the other party's commitment. */
 			readonly proof?: Uint8Array | undefined;
 			readonly theirs?: Commitment | undefined;
 	  }
-	/** All that is to go back, in an order that tells nothing. */
+	/** Sorts the tags to be returned, which hides their keys. */
 	| { readonly kind: "sort" }
-	/** A chunk of what is to go back. */
+	/** Reads a chunk of the tags to be returned. */
 	| { readonly kind: "fetch"; readonly chunk: number }
-	/** A chunk of own keys that has come back. */
+	/** Stores a returned chunk of local keys. */
 	| {
 			readonly kind: "keep";
 			readonly chunk: number;
 			readonly tags: Uint8Array;
-			/** That they were multiplied by the secret which the other organization committed to. */
+			/** Proves that the other party used the secret it committed to. */
 			readonly proof?: Uint8Array | undefined;
 			readonly theirs?: Commitment | undefined;
 	  }
-	/** What is common, by tags of keys that both have blinded. */
+	/** Computes the intersection from the doubly blinded tags, and stores it. */
 	| { readonly kind: "list" };
 
 export type CommonResult =
 	/**
-	 * @property keys own ones, as many as the other organization sees
-	 * @property attempt of the ledger's: the charge that has paid for noise between them
+	 * @property keys the length of the padded list
+	 * @property attempt the ledger charge that paid for its noise
 	 */
 	| { readonly kind: "hashed"; readonly keys: number; readonly attempt?: number | undefined }
 	/** The list is on this organization's disk. */
@@ -129,9 +134,9 @@ export type PsiTaskResult =
 	| CommonResult
 	| { readonly kind: "opened" }
 	| { readonly kind: "committed"; readonly key: Uint8Array; readonly root: Uint8Array }
-	/** @property others chunks of its keys that are here from an earlier job; none where absent */
+	/** @property others the chunks of the other party's list that an earlier job stored, if any */
 	| { readonly kind: "trusted"; readonly theirs: Commitment; readonly others?: readonly number[] }
-	/** Proofs are there where both commit to their keys. */
+	/** Proofs are present if the parties commit to their keys. */
 	| { readonly kind: "blinded"; readonly points: Uint8Array; readonly proof?: Uint8Array | undefined }
 	| { readonly kind: "tags"; readonly tags: Uint8Array; readonly proof?: Uint8Array | undefined }
 	| { readonly kind: "sorted" }
@@ -139,20 +144,20 @@ export type PsiTaskResult =
 	| { readonly kind: "kept" };
 
 export type PsiOutput =
-	/** The other organization began again, so both do. */
+	/** The other party restarted, so a new exchange begins. */
 	| { readonly kind: "again" }
-	/** Nothing comes from it for longer than that should take. */
+	/** The other party has been silent for longer than the phase timeout. */
 	| { readonly kind: "waits" }
 	| { readonly kind: "continues" }
-	/** @property by whoever ended it; its reason is its own word */
+	/** @property by the party that ended the job; its reason is unverified */
 	| { readonly kind: "ended"; readonly by: PeerId; readonly code: string; readonly reason: string }
 	| { readonly kind: "done" };
 
-/** Of one step of a machine whose suite has such work, beside hashing. */
+/** Collects the effects of one step of a two-party state machine. */
 export type PairCollector<Task> = EffectCollector<PsiMessage, Task | HashTask, PsiOutput, Uint8Array>;
 export type PairStep<Task> = ReturnType<PairCollector<Task>["effects"]>;
 
-/** One organization's side, whatever keys are compared by. */
+/** One party's state machine, for any two-party protocol. */
 export interface PairMachine<Task, Result> extends Machine<PsiMessage, Task, Result, PsiOutput> {
 	connectivity(peer: PeerId, connected: boolean, nowMs: number): Effects<PsiMessage, Task, PsiOutput>;
 }

@@ -5,19 +5,22 @@ import { POINT_BYTES } from "../../crypto/psi/x25519Points.ts";
 import type { Commitment, InterruptedExchange, ListLength } from "./contract.ts";
 import { CHUNK_KEYS, type MessageOf } from "./messages.ts";
 
-/** Chunks that are on their way or being blinded at a time: more would wait in memory, fewer let a worker idle. */
+/**
+ * The number of chunks in flight or being blinded. More would wait in memory, and fewer would leave a worker
+ * idle.
+ */
 export const WINDOW = 4;
 
 export class Exchange {
-	/** Of this exchange alone: nothing that was seen before can be compared with it. */
+	/** Fresh for each exchange, so blinded keys cannot be linked across exchanges. */
 	readonly blind: Uint8Array;
-	/** The other's keys are in an order that tells nothing. */
+	/** Whether the tags to be returned have been sorted. */
 	isSorted = false;
-	/** What both have committed to, where they do. */
+	/** This party's commitment, if the protocol has one. */
 	committed: { readonly key: Uint8Array; readonly root: Uint8Array } | undefined;
 	#theirs: Commitment | undefined;
 	readonly #maximumKeys: number;
-	/** Of the other's list; unknown before one has come. */
+	/** The chunk count of the other party's list, known once a chunk arrives. */
 	#chunks: number | undefined;
 	/** Keys in its last chunk; unknown before that has come. */
 	#lastKeys: number | undefined;
@@ -45,14 +48,17 @@ export class Exchange {
 		return this.#theirs;
 	}
 
-	/** The first word counts. @param others chunks of its keys that are here already */
+	/**
+	 * Records the other party's commitment. Only the first counts.
+	 * @param others the chunks of its list that are already stored
+	 */
 	trust(theirs: Commitment, others: readonly number[] = []): void {
 		this.#theirs ??= theirs;
 		this.#chunks ??= theirs.chunks;
 		for (const chunk of others) this.#others.add(chunk);
 	}
 
-	/** The other's list is what is here of it. */
+	/** Fixes the other party's list at the chunks received so far. */
 	close(): void {
 		this.#chunks = this.#others.size;
 	}
@@ -77,8 +83,8 @@ export class Exchange {
 	}
 
 	/**
-	 * The other's keys have come, and are to be blinded again.
-	 * @returns why they cannot be a part of its list; undefined for those that are, and "known" for what was not awaited
+	 * Accepts a chunk of the other party's blinded keys.
+	 * @returns undefined if it is valid, "known" if it is not needed, or the reason for refusing it
 	 */
 	take({ chunk, chunks, content }: MessageOf<"part">): "known" | "malformed" | "too_many" | undefined {
 		if (!this.#awaited.has(chunk)) return "known";
@@ -110,19 +116,23 @@ export class Exchange {
 		return chunk === undefined ? this.#others.size === this.#chunks : this.#others.has(chunk);
 	}
 
-	/** Of the other's list. */
+	/** The chunk count of the other party's list. */
 	get chunks(): number {
 		return this.#chunks ?? 0;
 	}
 
-	/** Of the other's list, once a chunk of it has come. */
+	/** Bounds on the length of the other party's list, once a chunk has arrived. */
 	get length(): ListLength {
 		const beforeLast = (this.chunks - 1) * CHUNK_KEYS;
 		const maximumKeys = Math.min(beforeLast + (this.#lastKeys ?? CHUNK_KEYS), this.#maximumKeys);
 		return { keys: beforeLast + (this.#lastKeys ?? 1), maximumKeys };
 	}
 
-	/** Own keys have come back. @param keys of the own list @param bytes of each @returns false for what is no chunk of it */
+	/**
+	 * Whether a returned chunk has the right size for this party's list.
+	 * @param keys the list's length
+	 * @param bytes per key
+	 */
 	isOwn({ chunk, content }: MessageOf<"part">, keys: number, bytes: number): boolean {
 		const inChunk = Math.min(CHUNK_KEYS, keys - chunk * CHUNK_KEYS);
 		return inChunk > 0 && content.length === inChunk * bytes;

@@ -23,7 +23,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		this.#early.clear();
 		this.#isCommitmentWanted = false;
 		this.#exchange = new Exchange(interrupted ?? { blind: random(32), others: [], own: [] }, maximumKeys);
-		// The number that was told is of these keys: no more are taken.
+		// The count was revealed for exactly these keys, so no more are accepted.
 		if (interrupted !== undefined && countsOnly && this.isAnswered) this.#exchange.close();
 		if (interrupted === undefined) {
 			const secrets = { id: this.exchangeId, nonce: this.nonce, blind: this.#exchange.blind };
@@ -143,7 +143,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 			this.giveUp(out, new AlthingError("psi.malformed", reason), true);
 			return;
 		}
-		// The first word counts.
+		// Only the first answer counts.
 		if (!exchange.hasOwn(chunk))
 			this.work(out, `keep/${chunk}`, { kind: "keep", chunk, tags, proof, theirs: exchange.theirs });
 		const [next] = this.options.countsOnly ? exchange.missing(this.keys, chunk + WINDOW) : [];
@@ -158,14 +158,14 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		this.giveUp(out, new AlthingError(`psi.${problem}`, reason), true);
 	}
 
-	/** For the other organization's keys; before them, where both commit to theirs, for what it commits to. */
+	/** Requests the other party's keys, after its commitment if the protocol has one. */
 	#ask(out: Collector): void {
 		if (!this.#isBound) this.want(out, "commitment", [0]);
 		// An exchange can be resumed only once own keys are on the disk, so nothing is answered before.
 		else if (this.keys !== undefined) this.want(out, "blinded", (this.#exchange as Exchange).next());
 	}
 
-	/** The other organization's list is settled, as far as it ever is. */
+	/** Whether the other party has committed to its list, or need not. */
 	get #isBound(): boolean {
 		return !this.options.commits || this.#exchange?.theirs !== undefined;
 	}
@@ -187,7 +187,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		this.send(out, { list: "commitment", chunk: 0, chunks: chunksOf(this.keys as number), content });
 	}
 
-	/** Own keys are shown once the other organization is bound to its own. */
+	/** Sends the requested chunks of local keys, once the other party is bound to its list. */
 	#showWhatWasAskedFor(out: Collector): void {
 		const { blind } = this.#exchange as Exchange;
 		if (this.keys === undefined || !this.#hasBothCommitments) return;
@@ -196,7 +196,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		this.#early.clear();
 	}
 
-	/** What goes back of the other organization's keys, from the disk. */
+	/** Reads tags to be returned from disk. */
 	#fetch(out: Collector, chunk: number): void {
 		const exchange = this.#exchange as Exchange;
 		const isThere = this.options.countsOnly
@@ -218,13 +218,13 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		this.send(out, { list: "returned", chunk, chunks, content, proof });
 	}
 
-	/** Does what had to wait for something, as soon as that is there. */
+	/** Starts every step whose inputs have become available. */
 	#goOn(out: Collector): void {
 		const exchange = this.#exchange;
 		if (exchange === undefined || this.isOver) return;
 		this.#showWhatWasAskedFor(out);
-		// Who is told a number alone must not find out which of its keys come back. The answer waits for own keys,
-		// because its record in the journal names the charge for their noise.
+		// The recipient of a count must not learn which of its keys match. The answer waits for the local keys,
+		// because its write-ahead record names the charge for their noise.
 		const mayAnswer = this.otherNeeds && this.keys !== undefined;
 		if (this.options.countsOnly && mayAnswer && exchange.hasOthers() && !exchange.isSorted)
 			this.work(out, "sort", { kind: "sort" });

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
 
-/** Keys that go in one message: a worker has them blinded in a fraction of a second. */
+/** The keys per message. A worker blinds them in a fraction of a second. */
 export const CHUNK_KEYS = 4096;
 /** A chunk of bins (crypto/psi/transfer) is the largest. */
 const MAX_CONTENT_BYTES = 983_040;
@@ -11,19 +11,20 @@ const MAX_CONTENT_BYTES = 983_040;
 const MAX_PROOF_BYTES = 20 * 32;
 const MAX_MESSAGE_BYTES = MAX_CONTENT_BYTES + 2048;
 
-/** Of one exchange: 32 bytes that follow from a nonce of each. */
+/** The exchange ID, derived from both parties' nonces. */
 const exchange = hashBytes;
 /**
- * By multiplied points, `commitment`: to the sender's keys and its secret, in one chunk; `blinded`: the sender's keys;
- * `returned`: tags of the receiver's, blinded by both. By oblivious transfer: see transfer/lists.ts.
+ * The list that a chunk belongs to. Diffie-Hellman PSI uses `commitment` (a single chunk), `blinded` (the
+ * sender's keys) and `returned` (tags of the receiver's keys, blinded by both). For the others, see
+ * src/techniques/psi/transfer/lists.ts.
  */
 const list = z.enum(["commitment", "blinded", "returned", "offer", "answer", "bins", "tags", "claims"]);
 const chunk = z.int().min(0).max(1_000_000);
 
 export const psiMessageSchema = z.discriminatedUnion("kind", [
 	/**
-	 * `plan`: what the sender would compare, and with whom. `needs`: it is to learn the result, and has not yet. `asks`:
-	 * it wants to be told the same.
+	 * `plan`: the hash of the sender's plan. `needs`: the sender is a recipient without a result yet. `asks`:
+	 * the sender wants a `ready` in reply.
 	 */
 	z.strictObject({
 		kind: z.literal("ready"),
@@ -41,10 +42,10 @@ export const psiMessageSchema = z.discriminatedUnion("kind", [
 		chunk,
 		chunks: z.int().min(1).max(1_000_000),
 		content: bytesUpTo(MAX_CONTENT_BYTES),
-		/** Where both commit to their keys: that these are of the list, or were multiplied by the one secret. */
+		/** With commitments, a Merkle path for a blinded chunk, or a DLEQ proof for a returned one. */
 		proof: bytesUpTo(MAX_PROOF_BYTES).optional(),
 	}),
-	/** The sender compares no more. */
+	/** The sender aborts. */
 	z.strictObject({ kind: z.literal("end"), code: z.string().max(100), reason: z.string().max(1000) }),
 ]);
 

@@ -12,25 +12,25 @@ export interface ManyOptions {
 	readonly jobId: string;
 	/** In an order that is the same for all; the first is the hub. */
 	readonly parties: readonly PeerId[];
-	/** Of everything that they agree on. */
+	/** The hash of everything that the parties must agree on. */
 	readonly planHash: Uint8Array;
-	/** Who learns the common keys: the hub, and perhaps others. */
+	/** The parties that learn the intersection: the hub, and possibly others. */
 	readonly recipients: readonly PeerId[];
-	/** Organizations, the hub among them, that have to have a key for it to be common; all where absent. */
+	/** The number of parties, including the hub, that must hold a key. Defaults to all. */
 	readonly atLeast?: number | undefined;
-	/** With fewer common keys the comparison ends, and the hub alone knows how many there are. */
+	/** The minimum size of the intersection. Below it the job ends, and only the hub learns the size. */
 	readonly fewest: number;
-	/** The longest list of keys that is taken. */
+	/** The maximum length of a party's list. */
 	readonly maximumKeys: number;
 	/** A lower limit for the lists of organizations that learn the result. */
 	readonly maximumKeysQueried?: number | undefined;
-	/** After it people are told who is silent. */
+	/** The time after which silent parties are reported. */
 	readonly phaseTimeoutMs: number;
 	/** For nonces and the keys that secrets are agreed with. */
 	readonly random: RandomBytes;
 	/** The journal's records of this job, in order. */
 	readonly promises: readonly Uint8Array[];
-	/** What they name by hex hash. */
+	/** The blobs that those records refer to, by hex hash. */
 	readonly stored: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -44,24 +44,24 @@ export type ManyTask =
 	/** Hash all own keys. */
 	| { readonly kind: "hash" }
 	| { readonly kind: "compute"; readonly work: KeyWork; readonly queried?: Queried | undefined }
-	/** What is common goes to this organization's disk. */
+	/** Stores the intersection. */
 	| { readonly kind: "list"; readonly common: Uint8Array };
 
 export type ManyTaskResult =
-	/** 32 bytes for each key, in an order that tells nothing. */
+	/** 32 bytes per key, in random order. */
 	| { readonly kind: "hashed"; readonly hashes: Uint8Array }
 	| { readonly kind: "computed"; readonly bytes: Uint8Array }
 	| { readonly kind: "listed"; readonly learned: Learned };
 
 export type ManyOutput =
-	/** An organization began again, so all do. */
+	/** A party restarted, so a new session begins. */
 	| { readonly kind: "again" }
-	/** Nothing comes from these for longer than that should take. */
+	/** These parties have been silent for longer than the phase timeout. */
 	| { readonly kind: "waits"; readonly missing: readonly PeerId[] }
 	| { readonly kind: "continues" }
-	/** @property by whoever ended it; its reason is its own word */
+	/** @property by the party that ended the job; its reason is unverified */
 	| { readonly kind: "ended"; readonly by: PeerId; readonly code: string; readonly reason: string }
-	/** This organization has what it is to learn; others may still ask. */
+	/** This party has its result. Others may still send requests. */
 	| { readonly kind: "done" };
 
 export type Collector = EffectCollector<SideMessage, ManyTask, ManyOutput, PersistedStep>;

@@ -16,10 +16,10 @@ type Collector = EffectCollector<ManyMessage, ManyTask, ManyOutput, PersistedSte
 type AllSteps = Effects<ManyMessage, ManyTask, ManyOutput, PersistedStep>;
 
 export class ForEachHub implements Machine<ManyMessage, ManyTask, ManyTaskResult, ManyOutput, PersistedStep> {
-	/** By the hub's place among all. */
+	/** By the hub's party index. */
 	readonly #sides: ReadonlyMap<number, Side>;
 	readonly #own: Side | undefined;
-	/** By comparison: who keeps it from going on. */
+	/** The parties that each session is waiting for. */
 	readonly #missing = new Map<number, readonly PeerId[]>();
 	#isDone: boolean;
 	#isEnded = false;
@@ -44,7 +44,7 @@ export class ForEachHub implements Machine<ManyMessage, ManyTask, ManyTaskResult
 		this.#own = this.#sides.get(parties.indexOf(self.peer));
 	}
 
-	/** This organization has what it is to learn, and so have all others. */
+	/** Whether all sessions are finished at this party. */
 	get done(): boolean {
 		return this.#isDone;
 	}
@@ -88,7 +88,7 @@ export class ForEachHub implements Machine<ManyMessage, ManyTask, ManyTaskResult
 		return out.effects();
 	}
 
-	/** @param named the hub's place, and what its side calls it */
+	/** @param named an ID prefixed with the hub's index */
 	#ofOne(named: string, step: (side: Side, id: string) => Step): AllSteps {
 		const out = new EffectCollector<ManyMessage, ManyTask, ManyOutput, PersistedStep>();
 		const end = named.indexOf("/");
@@ -108,7 +108,7 @@ export class ForEachHub implements Machine<ManyMessage, ManyTask, ManyTaskResult
 		for (const output of step.output ?? []) this.#tell(out, hub, output);
 	}
 
-	/** What people are told is about all of them together. */
+	/** Merges the sessions' outputs into one status. */
 	#tell(out: Collector, hub: number, output: ManyOutput): void {
 		const wasWaiting = this.#missing.size > 0;
 		switch (output.kind) {

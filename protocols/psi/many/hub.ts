@@ -26,10 +26,10 @@ import { encodeWriteAhead } from "./writeAhead.ts";
 /** Organizations whose answers are in memory at a time. */
 const MAX_OPEN = 4;
 
-/** What one of the others has to say of the hub's keys. */
+/** One spoke's answers to the hub. */
 interface Exchange {
 	readonly peer: PeerId;
-	/** Values of the hub's keys, by the other's secret. */
+	/** The spoke's OPRF values at the hub's keys. */
 	readonly values: Pieces;
 	readonly table: Pieces;
 }
@@ -41,19 +41,19 @@ interface Session {
 	readonly blind: Blind;
 	/** By chunk: own keys, blinded. */
 	readonly blinded: Map<number, Uint8Array>;
-	/** Whose turn has not come. */
+	/** The spokes that have not been queried yet. */
 	readonly waiting: PeerId[];
 	readonly open: Map<PeerId, Exchange>;
-	/** Whole, to be added. */
+	/** Complete exchanges, waiting to be added. */
 	readonly answered: Exchange[];
 	added: number;
 	/** Keys in the smallest table so far. */
 	fewestKeys: number;
-	/** Of what the others' tables have for each own key. */
+	/** For each local key, the sum of the spokes' shares so far. */
 	sums: Uint8Array | undefined;
-	/** Where some of the others are enough: of each one's table alone. */
+	/** With a threshold, each spoke's shares separately. */
 	readonly sumsOf: Map<PeerId, Uint8Array>;
-	/** By who has drawn them: keys of sets of the others, sealed for each of them. */
+	/** By dealer, the set keys that it encrypted for each other spoke. */
 	readonly dealt: Map<PeerId, readonly Uint8Array[]>;
 }
 
@@ -110,7 +110,7 @@ export class Hub extends Side {
 		for (const peer of this.#undealt) if (silent.has(peer)) out.send(peer, (session as Session).begin);
 		for (const { peer, values, table } of session?.open.values() ?? []) {
 			if (!silent.has(peer)) continue;
-			// One of each: whoever has them all is at work.
+			// One request of each kind suffices: a spoke that received them all is still working.
 			for (const chunk of values.awaited.slice(0, 1)) this.#ask(out, peer, chunk);
 			for (const piece of table.awaited.slice(0, 1)) this.#want(out, peer, piece);
 		}
@@ -173,7 +173,7 @@ export class Hub extends Side {
 		return false;
 	}
 
-	/** Everybody is there, or there again: all secrets are new. */
+	/** Starts a session with fresh secrets, once all parties are present. */
 	#begin(out: Collector): void {
 		const { options, peers } = this;
 		const { self, planHash, random } = options;
@@ -205,14 +205,14 @@ export class Hub extends Side {
 		});
 	}
 
-	/** Who has drawn no keys yet that all others wait for. */
+	/** The spokes whose set keys are still missing. */
 	get #undealt(): readonly PeerId[] {
 		const session = this.#session;
 		const needsKeys = session !== undefined && (this.#threshold?.fewest ?? 0) > 1;
 		return needsKeys ? this.peers.filter((peer) => !session.dealt.has(peer)) : [];
 	}
 
-	/** Keys go to everybody once all are there, and again to whoever seems to have missed them. */
+	/** Forwards the set keys once all have arrived, and again to a spoke that repeats its own. */
 	#onDeal(out: Collector, from: PeerId, { session: id, sealed }: MessageOf<"deal">): void {
 		const session = this.#session;
 		const { parties } = this.options;
@@ -231,7 +231,7 @@ export class Hub extends Side {
 		}
 	}
 
-	/** Own keys, for all others alike; the next chunk follows. */
+	/** Blinds a chunk of local keys, once for all spokes, and then the next chunk. */
 	#blind(out: Collector, chunk: number): void {
 		const { blind, blinded, open } = this.#session as Session;
 		const work = { kind: "blind", secret: blind.blind, hashes: this.chunk(chunk) } as const;
@@ -257,7 +257,7 @@ export class Hub extends Side {
 		}
 	}
 
-	/** It is asked when the chunk is blinded, if it is not yet. */
+	/** Sends a blinded chunk to a spoke. If the chunk is not ready, `#blind` sends it later. */
 	#ask(out: Collector, peer: PeerId, chunk: number): void {
 		const { id, blinded } = this.#session as Session;
 		const content = blinded.get(chunk);
@@ -372,7 +372,7 @@ export class Hub extends Side {
 		this.list(out, common);
 	}
 
-	/** A piece of the common keys, or that all is over, for who learns nothing. */
+	/** Sends a piece of the intersection to a recipient, or `over` to any other party. */
 	#tell(out: Collector, peer: PeerId, chunk: number): void {
 		const common = this.#common;
 		if (common === undefined) return;

@@ -24,10 +24,10 @@ export { runKeyWork } from "./keyWork.ts";
 export { decodeManyMessage, encodeManyMessage, type ManyMessage } from "./messages.ts";
 export { blobsNeeded, standingIn } from "./writeAhead.ts";
 
-/** Of one organization. */
+/** One party's state machine. */
 export interface MultiPartyPsi
 	extends Machine<ManyMessage, ManyTask, ManyTaskResult, ManyOutput, PersistedStep> {
-	/** This organization has what it is to learn. */
+	/** Whether this party has its result. */
 	readonly done: boolean;
 	readonly learned: Learned | undefined;
 	connectivity(
@@ -38,7 +38,8 @@ export interface MultiPartyPsi
 }
 
 /**
- * With `atLeast` each recipient learns which of its own keys so many organizations have, itself among them.
+ * Creates a party's state machine. With `atLeast`, each recipient learns which of its keys at least that many
+ * parties hold, itself included.
  * @throws AlthingError `psi.bad_record`, `psi.lost_result`
  */
 export function multiPartyPsi(options: ManyOptions): MultiPartyPsi {

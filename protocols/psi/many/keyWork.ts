@@ -9,7 +9,7 @@ import { encodeTable, valuesIn } from "../../../crypto/psi/keyValueStore.ts";
 import { namesOfEnough, type Threshold, thresholdShares } from "../../../crypto/psi/thresholdShares.ts";
 import { multiplyPoints, pointsOfHashes } from "../../../crypto/psi/x25519Points.ts";
 
-/** What this party's shares follow from: secrets with each other one, or the keys of sets of parties that it is in. */
+/** The source of this party's shares: its pairwise secrets, or the keys of the sets that it belongs to. */
 export type Shared = readonly Uint8Array[] | HeldKeys;
 
 export interface HeldKeys {
@@ -18,28 +18,31 @@ export interface HeldKeys {
 	readonly keys: readonly Uint8Array[];
 }
 
-/** All bytes are for as many keys as there are hashes, in their order. */
+/** A computation. Its byte arrays have one entry per hash, in the same order. */
 export type KeyWork =
-	/** Points that tell nothing of the keys. */
+	/** Maps hashes to blinded points. */
 	| { readonly kind: "blind"; readonly secret: Uint8Array; readonly hashes: Uint8Array }
 	| { readonly kind: "multiply"; readonly secret: Uint8Array; readonly points: Uint8Array }
-	/** Values of own keys, by the own secret. */
+	/** Evaluates this party's OPRF on its own keys. */
 	| { readonly kind: "evaluate"; readonly secret: Uint8Array; readonly hashes: Uint8Array }
-	/** Values of own keys, by another's secret. @property unblind inverse of what the keys were blinded with */
+	/**
+	 * Completes another party's OPRF on this party's keys.
+	 * @property unblind the inverse of the blinding scalar
+	 */
 	| {
 			readonly kind: "unblind";
 			readonly unblind: Uint8Array;
 			readonly hashes: Uint8Array;
 			readonly points: Uint8Array;
 	  }
-	/** A table in which whoever has the values finds this party's shares. */
+	/** Encodes this party's shares, masked by the OPRF values, in a key-value store. */
 	| {
 			readonly kind: "encode";
 			readonly hashes: Uint8Array;
 			readonly values: Uint8Array;
 			readonly shared: Shared;
 	  }
-	/** Adds what another's table has for own keys. */
+	/** Decodes another party's shares at the local keys, and adds them to `sums`. */
 	| {
 			readonly kind: "add";
 			readonly hashes: Uint8Array;
@@ -54,7 +57,10 @@ export type KeyWork =
 			readonly sums: Uint8Array;
 			readonly shared: readonly Uint8Array[];
 	  }
-	/** The keys that enough others have. @property sums of each other one alone, as `add` gives them */
+	/**
+	 * Finds the keys that enough spokes hold.
+	 * @property sums each spoke's shares separately, as `add` returns them
+	 */
 	| {
 			readonly kind: "find";
 			readonly hashes: Uint8Array;

@@ -6,7 +6,7 @@ import { MAX_COMPARED } from "../../../src/techniques/psi/organizations.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, signatureBytes } from "../../wire.ts";
 import { CHUNK_KEYS } from "../messages.ts";
 
-/** Of a list that goes in pieces: blinded keys in chunks of {@link CHUNK_KEYS}. */
+/** The size of one piece of a list: {@link CHUNK_KEYS} blinded keys. */
 export const PIECE_BYTES = 32 * CHUNK_KEYS;
 const MAX_MESSAGE_BYTES = PIECE_BYTES + 2048;
 /** Characters in the reason for which a party ends the comparison. */
@@ -16,13 +16,13 @@ const chunk = z.int().min(0).max(1_000_000);
 const chunks = z.int().min(1).max(1_000_000);
 const content = bytesUpTo(PIECE_BYTES);
 
-/** A party in one session: the key by which it shares a secret with each other one, under its signature. */
+/** A party's signed session key, from which pairwise secrets are derived. */
 const cardSchema = z.strictObject({ nonce: bytes(16), publicKey: bytes(32), signature: signatureBytes });
 export type Card = z.infer<typeof cardSchema>;
 
 const sealedKeys = z.array(bytesUpTo(PIECE_BYTES)).min(2).max(MAX_COMPARED);
 
-/** Which session something belongs to: 32 bytes that follow from its attempt and the cards of all. */
+/** The session ID, derived from the attempt number and all parties' cards. */
 const session = hashBytes;
 
 const sideMessageSchema = z.discriminatedUnion("kind", [
@@ -38,11 +38,13 @@ const sideMessageSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("answer"), session, chunk, content }),
 	z.strictObject({ kind: z.literal("table"), session, chunk, chunks, content }),
 	z.strictObject({ kind: z.literal("want_common"), chunk }),
-	/** `sealed`: by place, the keys of sets of holders that the sender has drawn, which the hub cannot read. */
+	/**
+	 * `sealed`: by party index, the set keys that the sender drew, encrypted so that the hub cannot read them.
+	 */
 	z.strictObject({ kind: z.literal("deal"), session, sealed: sealedKeys }),
 
 	// From the hub.
-	/** Places of those who are missing. */
+	/** The indices of the missing parties. */
 	z.strictObject({ kind: z.literal("gathering"), missing: z.array(z.int().min(0)).max(MAX_COMPARED) }),
 	/** `attempt`: counts the job's sessions from 1. `cards`: by place. */
 	z.strictObject({
@@ -54,15 +56,15 @@ const sideMessageSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("want_table"), session, chunk }),
 	/** `sealed`: by place, what each other one has drawn for the recipient. */
 	z.strictObject({ kind: z.literal("dealt"), session, sealed: sealedKeys }),
-	/** Common keys, for who is to learn them. */
+	/** The intersection, for recipients. */
 	z.strictObject({ kind: z.literal("common"), chunk, chunks, content }),
-	/** The comparison is over, for who is to learn nothing. */
+	/** Notifies a party that is not a recipient that the session is over. */
 	z.strictObject({ kind: z.literal("over") }),
 
 	// Either way.
-	/** There is nothing to be said yet. */
+	/** A keepalive: the sender is still computing. */
 	z.strictObject({ kind: z.literal("working") }),
-	/** The sender compares no more. */
+	/** The sender aborts. */
 	z.strictObject({
 		kind: z.literal("end"),
 		code: z.string().max(100),
@@ -75,7 +77,7 @@ export type MessageOf<Kind extends SideMessage["kind"]> = Extract<SideMessage, {
 
 export const manyMessageSchema = z.discriminatedUnion("kind", [
 	...sideMessageSchema.options,
-	/** Of one comparison among several at a time. `hub`: the place of who finds something by it. */
+	/** A message of one of several concurrent sessions. `hub` is the index of that session's hub. */
 	z.strictObject({
 		kind: z.literal("part"),
 		hub: z.int().min(0).max(MAX_COMPARED),

@@ -5,7 +5,7 @@ export const WINDOW = 4;
 
 export class Pieces {
 	readonly #most: number;
-	/** Of the whole list; unknown before its first piece. */
+	/** The number of pieces, known once the first arrives. */
 	#count: number | undefined;
 	#asked = 0;
 	readonly #awaited = new Set<number>();
@@ -13,7 +13,10 @@ export class Pieces {
 	#pending = 0;
 	readonly #content = new Map<number, Uint8Array>();
 
-	/** @param most pieces that are taken @param count of the list, where that is known */
+	/**
+	 * @param most the maximum number of pieces
+	 * @param count their actual number, if known
+	 */
 	constructor(most: number, count?: number) {
 		this.#most = most;
 		this.#count = count;
@@ -34,8 +37,8 @@ export class Pieces {
 	}
 
 	/**
-	 * A piece has come.
-	 * @returns false for one that is not awaited; undefined for what cannot be a part of the list
+	 * Accepts a piece.
+	 * @returns false if it was not awaited, or undefined if it cannot belong to the list
 	 */
 	take(piece: number, count: number): boolean | undefined {
 		if (!this.#awaited.has(piece)) return false;
@@ -46,13 +49,13 @@ export class Pieces {
 		return true;
 	}
 
-	/** What has been made of a piece. */
+	/** Stores a processed piece. */
 	put(piece: number, content: Uint8Array): void {
 		this.#pending--;
 		this.#content.set(piece, content);
 	}
 
-	/** All of it, once it is there. */
+	/** The whole list, once it is complete. */
 	get whole(): Uint8Array | undefined {
 		const count = this.#count;
 		if (count === undefined || this.#content.size < count) return undefined;

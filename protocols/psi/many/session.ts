@@ -10,7 +10,7 @@ export function cardOf(self: SigningKey, plan: Uint8Array, nonce: Uint8Array, pu
 	return { nonce, publicKey, signature: self.sign(signedPart(plan, { nonce, publicKey })) };
 }
 
-/** Signed by its owner: whoever hands it on cannot put a key of its own in its place. */
+/** Verifies a card's signature, which stops the hub from substituting its own key. */
 export function isCardOf(peer: PeerId, plan: Uint8Array, card: Card): boolean {
 	return !isLowOrder(card.publicKey) && verifySignature(peer, signedPart(plan, card), card.signature);
 }
@@ -29,9 +29,9 @@ export function sessionOf(plan: Uint8Array, attempt: number, cards: readonly Car
 }
 
 /**
- * 32 bytes with each other party, of this session alone. They are bound to the two: who takes another's public key for its
- * own would otherwise have two secrets alike, which add up to nothing.
- * @param place own one
+ * Derives a 32-byte session secret with each other party. Each secret is bound to its pair. Otherwise, a
+ * party that copies another's public key could make two secrets equal, and they would cancel.
+ * @param place this party's index
  */
 export function sharedSecrets(
 	session: Uint8Array,

@@ -10,10 +10,10 @@ import { setsWithKeys, type Threshold } from "../../../crypto/psi/thresholdShare
 import type { HeldKeys } from "./keyWork.ts";
 
 const KEY_BYTES = 32;
-/** A sealing key seals one thing. */
+/** A constant nonce is safe because each key encrypts one message. */
 const NONCE = new Uint8Array(12);
 
-/** Of the parties but the hub, whose place is 0. @returns undefined where all are needed */
+/** Returns the threshold among the spokes, or undefined if all of them must hold a key. */
 export function thresholdOf(parties: number, atLeast: number | undefined): Threshold | undefined {
 	return atLeast === undefined ? undefined : { holders: parties - 1, fewest: atLeast - 1 };
 }

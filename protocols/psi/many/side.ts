@@ -37,7 +37,7 @@ const PUBLIC_CODES: ReadonlySet<string> = new Set([
 interface UnderWay {
 	readonly task: ManyTask;
 	readonly use: (out: Collector, result: ManyTaskResult) => void;
-	/** Whose bytes it works on: if it fails, that is their doing. */
+	/** The party whose data the task processes, and which is blamed if it fails. */
 	readonly from: PeerId | undefined;
 }
 
@@ -67,7 +67,7 @@ export abstract class Side
 		this.#isDone = this.standing.isOver;
 	}
 
-	/** This organization has what it is to learn. */
+	/** Whether this party has its result. */
 	get done(): boolean {
 		return this.#isDone;
 	}
@@ -76,14 +76,20 @@ export abstract class Side
 		return this.#learned;
 	}
 
-	/** Those whom it speaks with. */
+	/** The parties that this side exchanges messages with. */
 	protected abstract readonly peers: readonly PeerId[];
-	/** Begins, or goes on from what the disk has. */
+	/** Starts, or resumes from the stored state. */
 	protected abstract open(out: Collector): void;
 	protected abstract heed(out: Collector, from: PeerId, message: SideMessage, nowMs: number): void;
-	/** Says again what seems to be lost. @param silent whoever has said nothing since the last time */
+	/**
+	 * Resends messages that may have been lost.
+	 * @param silent the parties not heard from since the last tick
+	 */
 	protected abstract repeat(out: Collector, silent: ReadonlySet<PeerId>): void;
-	/** Who keeps it from going on. @param silent for longer than that should take */
+	/**
+	 * Returns the parties that block progress.
+	 * @param silent the parties that have exceeded the phase timeout
+	 */
 	protected abstract missing(silent: ReadonlySet<PeerId>): readonly PeerId[];
 
 	start(nowMs: number): Step {
@@ -147,7 +153,7 @@ export abstract class Side
 		return out.effects();
 	}
 
-	/** What is under way for an earlier session counts for nothing. */
+	/** Drops the tasks of the previous session. */
 	protected beginAnew(out: Collector): void {
 		if (this.#serial++ > 0) out.output({ kind: "again" });
 		for (const id of this.#tasks.keys()) if (id !== "hash") this.#tasks.delete(id);
@@ -211,7 +217,7 @@ export abstract class Side
 		return Math.ceil((this.hashes as Uint8Array).length / (CHUNK_KEYS * HASH_BYTES));
 	}
 
-	/** The common keys are here: what this organization makes of them is on its disk before it says that it is done. */
+	/** Stores the result before reporting that this party is done. */
 	protected list(out: Collector, common: Uint8Array): void {
 		this.#work(out, "list", {
 			task: { kind: "list", common },
@@ -242,12 +248,15 @@ export abstract class Side
 		out.output({ kind: "done" });
 	}
 
-	/** @param by whose doing it is; nobody's, or this organization's, where absent */
+	/**
+	 * Ends the session with an error.
+	 * @param by the party at fault, if any
+	 */
 	protected giveUp(out: Collector, error: Error, by?: PeerId): void {
 		const code = error instanceof AlthingError ? error.code : "psi.failed";
 		const { message } = error;
 		if (by !== undefined) out.fault({ peer: by, code, message, proof: false });
-		// What went wrong with own records is nobody else's business.
+		// The details of a local failure may describe local records, so they are not sent.
 		const isPublic = by !== undefined || PUBLIC_CODES.has(code);
 		const reason = isPublic ? message : "a local error stopped the job at that node";
 		this.#tellEnd(out, { kind: "end", code: code.slice(0, 100), reason: reason.slice(0, MAX_REASON_LENGTH) });
@@ -276,7 +285,7 @@ export abstract class Side
 		out.output({ kind: "ended", by, code, reason });
 	}
 
-	/** Not what is under way already. */
+	/** Starts a task, unless it is already running. */
 	#work(out: Collector, id: string, underWay: UnderWay): void {
 		if (this.#tasks.has(id)) return;
 		this.#tasks.set(id, underWay);

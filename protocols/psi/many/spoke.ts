@@ -26,11 +26,11 @@ import { encodeWriteAhead } from "./writeAhead.ts";
 interface Session {
 	readonly id: Uint8Array;
 	readonly attempt: number;
-	/** What own shares follow from; comes by the hub where some of all are enough. */
+	/** The source of this party's shares. With a threshold, it arrives through the hub. */
 	shared: Shared | undefined;
-	/** Of keys of sets of parties, where there are such. */
+	/** Present if there is a threshold. */
 	readonly dealer: Dealer | undefined;
-	/** Of the function that the hub evaluates at its keys. */
+	/** This party's OPRF key. */
 	readonly secret: Uint8Array;
 	/** By chunk: hashes of what the hub asked. */
 	readonly questions: Map<number, Uint8Array>;
@@ -59,7 +59,7 @@ export class Spoke extends Side {
 		this.#agreement = generateAgreementKey(random);
 		this.#card = cardOf(self, planHash, random(16), this.#agreement.publicKey);
 		this.#common = new Pieces(Math.ceil(tableBytes(maximumKeys) / PIECE_BYTES));
-		// It comes unasked.
+		// The first piece arrives without a request.
 		this.#common.next();
 		this.#answered = this.standing.answered;
 	}
@@ -134,7 +134,7 @@ export class Spoke extends Side {
 			return;
 		}
 		const id = sessionOf(planHash, attempt, cards);
-		// One with a card of before this node's last start is on its way out.
+		// Ignore a session with a card from before this node's restart. The hub will replace it.
 		const place = parties.indexOf(self.peer);
 		if (!isSameCard(cards[place], this.#card)) return;
 		if (this.#session !== undefined && equalBytes(this.#session.id, id)) {
@@ -168,7 +168,7 @@ export class Spoke extends Side {
 		this.withHashes(out, (next) => this.#evaluate(next, new Pieces(this.chunks, this.chunks)));
 	}
 
-	/** What others wait for. The hub answers with what they have drawn, once it has all of that. */
+	/** Sends this party's set keys. The hub forwards the others' keys once it has them all. */
 	#deal(out: Collector): void {
 		const { id: session, dealer, shared } = this.#session as Session;
 		if (dealer !== undefined && shared === undefined)
@@ -239,7 +239,10 @@ export class Spoke extends Side {
 		this.compute(out, `answer/${chunk}`, work, then, hub, { secret, keys, maximumKeys });
 	}
 
-	/** That the hub is answered is written down before. @returns false if it was too often */
+	/**
+	 * Records an answer before it is sent.
+	 * @returns false if the limit on answers is reached
+	 */
 	#countQuestion(out: Collector, hub: PeerId, { attempt }: Session): boolean {
 		if (this.#answered >= MAX_EXCHANGES) {
 			const reason = `${hub} has already queried ${MAX_EXCHANGES} times in this job; propose a new one`;

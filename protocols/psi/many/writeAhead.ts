@@ -10,12 +10,12 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("answered"), attempt: z.int().min(1).optional() }),
 	/** At the hub: a session begins. `restarted`: place of the party whose restart caused it; absent for the first. */
 	z.strictObject({ kind: z.literal("began"), restarted: z.int().min(0).optional() }),
-	/** At the hub: the common keys, stored under this hash. All are told the same, whenever they ask. */
+	/** At the hub: the intersection, stored under this hash, so that every recipient gets the same one. */
 	z.strictObject({ kind: z.literal("found"), common: hashBytes }),
 	z.strictObject({ kind: z.literal("learned"), learned: learnedSchema }),
-	/** All is over for an organization that learns nothing, or in several comparisons at a time. */
+	/** The job is over at a party that is not a recipient, or all concurrent sessions are over. */
 	z.strictObject({ kind: z.literal("over") }),
-	/** Of one comparison among several at a time, the one of this place. */
+	/** A record of one of several concurrent sessions, identified by its hub's index. */
 	z.strictObject({ kind: z.literal("part"), hub: z.int().min(0), record: bytesUpTo(1000) }),
 ]);
 type ManyPromise = z.infer<typeof promiseSchema>;

@@ -100,7 +100,10 @@ function traits(spec: PsiJob): JobTraits {
 	};
 }
 
-/** By these nobody learns more by cheating than by bringing other keys. */
+/**
+ * The protocols that are allowed when the charter assumes corrupt members. disclosure.ts lists what a cheater
+ * still gains.
+ */
 const AGAINST_CHEATS: ReadonlySet<PsiJob["protocol"]> = new Set(["ristretto255", "shares_of_zero"]);
 
 function tooManyCorrupt(
@@ -119,7 +122,7 @@ function tooManyCorrupt(
 	);
 }
 
-/** However many records there are: of the engine that reads them, and of lists that are put in order part by part. */
+/** The fixed memory of the record reader and the external sort. */
 const MEMORY_BYTES = 200 * 2 ** 20;
 
 /**
@@ -128,7 +131,7 @@ const MEMORY_BYTES = 200 * 2 ** 20;
  */
 const TRANSFER_BYTES = 180;
 
-/** Where some organizations are enough, for each record and other organization: values, and a share in a table. */
+/** The memory per record and other party with `atLeast`: OPRF values and a share in a table. */
 const PART_BYTES = 60;
 
 function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
@@ -155,7 +158,7 @@ function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
 						standing: true,
 					})),
 		total: event === undefined ? [] : PARTITIONS.map((partition) => ({ partition, event })),
-		// Who has no records looks on.
+		// A participant without records only observes.
 		footprintBytes: ({ rows }) => {
 			const { protocol, data, results } = spec;
 			const parts = results.atLeast === undefined ? 0 : who.participants;

@@ -18,12 +18,12 @@ import { mostKeys, type PsiJob } from "./specification.ts";
 
 type Job = LocalJob<PsiJob, PsiPlan>;
 
-/** Tags of an exchange on the disk, in chunks of so many. */
+/** The files that hold an exchange's tags. */
 export interface TagFiles {
 	/** The other organization's keys, and own ones. */
 	readonly others: string;
 	readonly own: string;
-	/** The others in an order that tells nothing. */
+	/** The other party's tags, sorted. */
 	readonly sorted: string;
 	readonly chunkKeys: number;
 	/** For what does not fit in memory. */
@@ -31,30 +31,30 @@ export interface TagFiles {
 }
 
 export interface PsiWorkerTasks {
-	/** Points of own keys, to be shown. */
+	/** Blinds local keys. */
 	blind(
 		job: Job,
 		task: { readonly blind: Uint8Array; readonly hashes: Uint8Array },
 	): Promise<LocalOutcome<Uint8Array>>;
-	/** Tags of what the other organization has blinded. */
+	/** Blinds the other party's points again, and returns their tags. */
 	blindAgain(
 		job: Job,
 		task: { readonly blind: Uint8Array; readonly points: Uint8Array },
 	): Promise<LocalOutcome<Uint8Array>>;
-	/** Points, each so many times. */
+	/** Multiplies each point by the scalar. */
 	multiply(
 		job: Job,
 		task: { readonly blind: Uint8Array; readonly points: Uint8Array },
 	): Promise<LocalOutcome<Uint8Array>>;
-	/** What the secret makes of the generator, for both to know. */
+	/** Returns the public key of the secret. */
 	keyOf(job: Job, task: { readonly blind: Uint8Array }): Promise<LocalOutcome<Uint8Array>>;
 	/** See {@link provenAnswer}. */
 	answer(job: Job, task: Question): Promise<LocalOutcome<Answer>>;
 	/** See {@link confirmedTags}. */
 	confirm(job: Job, task: ReceivedAnswer): Promise<LocalOutcome<Uint8Array>>;
-	/** Writes the other organization's tags in an order that tells nothing. */
+	/** Writes the other party's tags in sorted order, which hides their keys. */
 	sort(job: Job, files: TagFiles): Promise<LocalOutcome<null>>;
-	/** Places of own keys that both have, as bits: see lists/placeBits.ts. */
+	/** Returns the indices of the matching local keys, as the bytes of a `PlaceBits`. */
 	match(job: Job, files: TagFiles): Promise<LocalOutcome<Uint8Array>>;
 }
 

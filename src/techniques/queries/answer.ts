@@ -36,9 +36,9 @@ type Estimates =
 	| TopKAnswer;
 
 /**
- * The answer to a query across sites.
- * @param sum of the survivors' noised vectors, decoded to signed integers
- * @param survivors how many sites' shares of noise it carries
+ * Computes the answer to a federated query.
+ * @param sum of the survivors' noisy vectors, decoded to signed integers
+ * @param survivors the number of noise shares in the sum
  * @throws AlthingError `query.wrong_length`
  */
 export function releaseQuery(

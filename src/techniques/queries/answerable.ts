@@ -8,8 +8,8 @@ import { layoutOf } from "./plan.ts";
 import type { QuerySpec } from "./spec.ts";
 
 /**
- * Asks it of no records at all, before anybody is charged.
- * @throws AlthingError `query.unknown_column` where the description names its columns, `query.unknown_category`,
+ * Runs the query on zero records, so that mistakes surface before any budget is charged.
+ * @throws AlthingError `query.unknown_column` if the schema names its columns, `query.unknown_category`,
  *   `query.not_numeric`, `query.not_categorical`
  */
 export function requireAnswerable(spec: QuerySpec, { features, label }: DatasetSchema): void {
@@ -18,7 +18,7 @@ export function requireAnswerable(spec: QuerySpec, { features, label }: DatasetS
 		features: new Float64Array(0),
 		labels: new Float64Array(0),
 		rows: 0,
-		// Which columns there are is known to the sites alone where the description only counts them.
+		// If the schema only counts its columns, only the participants know their names.
 		columns: isNamed ? features.columns.map(({ name }) => name) : namedColumns(spec),
 		labelNames: label.kind === "class" ? label.classes : [],
 	};

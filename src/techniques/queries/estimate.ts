@@ -3,7 +3,7 @@
  * post-processing.
  */
 
-/** The law of the noise in each coordinate of a released vector, independent between coordinates. */
+/** The distribution of the noise, which is independent in each coordinate of a released vector. */
 export interface NoiseLaw {
 	readonly standardDeviation: number;
 	/**
@@ -24,7 +24,7 @@ export interface Estimate {
 	readonly value: number;
 	/** Standard deviation of the noise in `value`. */
 	readonly standardError: number;
-	/** 95 % interval for the answer on the records themselves: the noise's part alone, not that of sampling people. */
+	/** The 95% interval for the exact answer on these records. It covers the noise, not sampling error. */
 	readonly interval: readonly [low: number, high: number];
 }
 

@@ -35,7 +35,7 @@ export function withRoomFor(spec: QuerySpec, publicSize: number, minStatedCap = 
 	});
 }
 
-/** What an answer by one site costs and how it will be made; public, and known before a record is read. */
+/** The cost and mechanism of a local query. Both are public, and known before any record is read. */
 export interface LocalPlan {
 	readonly mechanism: "discrete Laplace" | "discrete Gaussian";
 	readonly event: PrivacyEvent;
@@ -48,7 +48,7 @@ export interface LocalPlan {
 	answer(records: Queried, words?: RandomWords): QueryAnswer;
 }
 
-/** Who takes part when a site answers alone. */
+/** A local query is planned as a federation of one. */
 const ALONE = { participants: 1, corruption: 0, minimumSurvivors: 1 };
 /** Units for a value that need not be whole: its rounding is below 2^-10 of what a record can add. */
 const VALUE_UNITS = 2 ** 10;

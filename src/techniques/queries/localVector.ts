@@ -21,10 +21,10 @@ export const VALUE_STEPS = 2 ** 22;
 /** The largest rounding error of one record's value, as a share of what a record can add. Tied values all err alike. */
 export const VALUE_ROUNDING = 0.5 / VALUE_STEPS;
 
-/** Records, or the exact sums over them where they do not fit in memory: those of the question at hand. */
+/** Records, or the query's exact sums over records that do not fit in memory. */
 export type Queried = QueryRecords | { readonly sums: Float64Array };
 
-/** What of a plan a site's vector needs. */
+/** The part of a plan that a participant's vector depends on. */
 export interface LocalVectorPlan {
 	readonly length: number;
 	readonly unitsPerRecord: number;
@@ -33,7 +33,7 @@ export interface LocalVectorPlan {
 }
 
 /**
- * @returns `plan.length` integers, to which the site's share of noise must be added before they leave
+ * @returns `plan.length` integers, which must not leave the node without its noise share
  * @throws AlthingError `query.unknown_column`, `query.not_numeric`, `query.not_categorical`
  */
 export function queryLocalVector(records: Queried, spec: QuerySpec, plan: LocalVectorPlan): Int32Array {
@@ -49,7 +49,7 @@ export function inUnits(sums: Float64Array, plan: LocalVectorPlan): Int32Array {
 	);
 }
 
-/** What a vector depends on: not what it costs. */
+/** A query without the keys that do not affect its vector. */
 type Question = Distributed<QuerySpec>;
 type Distributed<Spec> = Spec extends QuerySpec
 	? Omit<Spec, "privacy" | "maximumRecordsPerSite" | "k">

@@ -8,10 +8,10 @@ const MIN_EXPONENT = -20;
 const MAX_EXPONENT = 40;
 const powers = Array.from({ length: MAX_EXPONENT - MIN_EXPONENT + 1 }, (_, i) => 2 ** (MIN_EXPONENT + i));
 
-/** Of the cells of numbers, increasing. */
+/** The bin edges for numbers, in ascending order. */
 export const NUMBER_EDGES: readonly number[] = [...powers.map((power) => -power).reverse(), 0, ...powers];
 
-/** Of the cells of dates: the years from 1900 to 2100, in days from 1970-01-01. */
+/** The bin edges for dates: the years from 1900 to 2100, in days since 1970-01-01. */
 export const DATE_EDGES: readonly number[] = Array.from(
 	{ length: 201 },
 	(_, year) => Date.UTC(1900 + year) / 86_400_000,

@@ -10,7 +10,7 @@ export interface MomentAnswer<Kind extends "mean" | "variance"> {
 	readonly records: Estimate;
 }
 
-/** Noisy counts below so many of their own standard deviations carry no ratio. */
+/** A ratio is withheld if the noisy count is below this many standard deviations. */
 const MIN_DEVIATIONS = { mean: 5, variance: 10 };
 
 /**

@@ -1,4 +1,6 @@
-/** Keys under which queries and programs name a column; `time` is that of survival curves. */
+/** Finds the columns that a query or program refers to. */
+
+/** The keys that name a column. `time` belongs to survival curves. */
 const COLUMN_KEYS = ["column", "time"];
 
 /** The columns that a checked query or program names at any depth, those of its conditions included. */

@@ -30,11 +30,11 @@ export interface QueryPlan {
 	readonly unitsPerRecord: number;
 	/** The most records of one organization that the sum has room for. */
 	readonly recordCap: number;
-	/** Standard deviation of each site's share on every coordinate, integer units. */
+	/** The standard deviation of each participant's noise share, in integer units. */
 	readonly sigmaLocal: number;
 	/** z, what the event is charged with. */
 	readonly noiseMultiplier: number;
-	/** What the released sum costs one record, of any site. */
+	/** The privacy cost of the released sum for any one record. */
 	readonly event: PrivacyEvent;
 }
 
@@ -45,7 +45,9 @@ const WANTED_SIGMA_LOCAL = 8;
 /** With so many, rounding fractions adds about 1 % to the sensitivity. */
 const FRACTION_UNITS = 128;
 const MAX_UNITS = 2 ** 20;
-/** Multipliers are rounded up to one of so many in 1: participants' plans must agree to the last bit. */
+/**
+ * Multipliers are rounded up to a multiple of the inverse of this, because plans must agree to the last bit.
+ */
 const MULTIPLIER_STEPS = 2 ** 20;
 const MODULUS_BITS = 32;
 /** Standard deviations of noise kept free beyond the worst-case sum, as in fixedPoint.ts. */

@@ -18,7 +18,7 @@ interface QuantileEstimate {
 	readonly interval: readonly [low: number, high: number];
 }
 
-/** Below so many standard deviations of its own noise the number of records gives no ranks. */
+/** Quantiles are withheld if the noisy record count is below this many standard deviations. */
 const MIN_DEVIATIONS = 5;
 
 /**

@@ -19,13 +19,12 @@ const stateSchema = z.strictObject({
 	hasAllRecords: z.literal(true).optional(),
 });
 
-/** The common state of a query job before its round. */
+/** The global state of a query job before its round. */
 export const UNANSWERED = encodeCanonical({ answer: null });
 
 /**
- * A site's contribution mod 2^modulusBits: exact integers plus this site's share of the noise.
- * The un-noised integers exist nowhere else.
- * @throws AlthingError `query.*` when the records do not have the columns asked for
+ * Returns a participant's contribution modulo 2^modulusBits: its exact sums plus its noise share.
+ * @throws AlthingError `query.*` if the records lack a queried column
  */
 export function contributeToQuery(
 	records: Queried,
@@ -35,7 +34,10 @@ export function contributeToQuery(
 	return withNoiseShare(queryLocalVector(records, spec, plan), plan);
 }
 
-/** @param values a site's exact integers, which are overwritten */
+/**
+ * Adds this participant's noise share.
+ * @param values its exact integers, which are overwritten
+ */
 export function withNoiseShare(
 	values: Int32Array,
 	plan: QueryPlan,

@@ -27,8 +27,8 @@ interface Column {
 }
 
 /**
- * @throws AlthingError `query.unknown_column`. Like all errors of this file it tells of the
- *   columns alone, never of a record: an error is no way around the noise.
+ * @throws AlthingError `query.unknown_column`. Errors in this file depend only on the columns, never on a
+ *   record, so they cannot bypass the noise.
  */
 function columnOf({ dataset, label, features: kinds }: QueryRecords, given: string): Column {
 	const name = columnNamed({ dataset, label }, given) ?? given;

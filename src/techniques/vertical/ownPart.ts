@@ -8,14 +8,14 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { float64FromBytes, float64ToBytes } from "../../learning/littleEndian.ts";
 
 export interface OwnPart {
-	/** Of the job whose errors move it: how many of them have been taken in or passed by. */
+	/** The number of batches whose errors have been applied or skipped. */
 	readonly errorsTaken: number;
 	readonly bottom: Float64Array;
 	/** The label holder's part behind the cut. */
 	readonly top?: Float64Array;
 	/**
-	 * The label holder's errors for the step it answered last: asked again, it answers the same, and
-	 * its part has moved once.
+	 * The label holder's errors for its last step. If the round is repeated, it resends them and does not step
+	 * again.
 	 */
 	readonly answered?: { readonly step: number; readonly errors: Float64Array };
 }

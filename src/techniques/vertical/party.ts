@@ -26,11 +26,11 @@ import type { VerticalJob } from "./verticalSpec.ts";
 import type { VerticalState } from "./verticalState.ts";
 
 export interface VerticalContribution {
-	/** Mod 2^32, with this site's share of the noise. */
+	/** The vector modulo 2^32, including this participant's noise share. */
 	readonly vector: Uint32Array;
 	/** For the next round; durable before the vector leaves. */
 	readonly part: OwnPart;
-	/** Names of the events that the vector shows the results of. */
+	/** The names of the privacy events whose results the vector reveals. */
 	readonly participations: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export interface PartyOptions {
 	readonly plan: VerticalPlan;
 	/** This organization's columns of the common records, in the common order, scaled by public bounds. */
 	readonly dataset: Dataset;
-	/** Of that order: equal where all have the same; 32 bytes. */
+	/** The 32-byte digest of that order, equal at all aligned participants. */
 	readonly digest: Uint8Array;
 	/** Whether the labels are here. */
 	readonly holdsLabels: boolean;
@@ -47,7 +47,7 @@ export interface PartyOptions {
 	readonly random: (length: number) => Uint8Array;
 }
 
-/** Whether a data set has the labels of a job: its classes, in their order. */
+/** Whether a dataset's label has the job's classes, in the same order. */
 export function hasClasses({ label }: Pick<DatasetSchema, "label">, classes: readonly string[]): boolean {
 	return (
 		label.kind === "class" &&
@@ -160,10 +160,7 @@ export class VerticalParty {
 		};
 	}
 
-	/**
-	 * Takes in the errors that came back since. Errors of batches that this organization was away for
-	 * are gone; they are passed by.
-	 */
+	/** Applies the latest errors. Errors of batches that this organization missed are gone, and are skipped. */
 	#caughtUp(part: OwnPart, state: VerticalState, returned: number): OwnPart {
 		if (part.errorsTaken >= returned) return part;
 		const { spec, plan } = this.#options;
@@ -189,7 +186,9 @@ export class VerticalParty {
 		return outputs.map((value) => value / spec.privacy.activationNorm);
 	}
 
-	/** The label holder's errors for a batch, in units of their norm, and its part moved by them: once. */
+	/**
+	 * Computes the label holder's errors for a batch, in units of their norm, and steps its part exactly once.
+	 */
 	#answered(part: OwnPart, state: VerticalState, step: Extract<RoundPurpose, { kind: "backward" }>): OwnPart {
 		if (part.answered?.step === step.step) return part;
 		const { spec, plan } = this.#options;
@@ -265,7 +264,10 @@ export class VerticalParty {
 		return vector;
 	}
 
-	/** Values and score in units of their norms, zeros where there are none, with this site's share of the noise. */
+	/**
+	 * Encodes values and score in units of their norms, padded with zeros, and adds this participant's noise
+	 * share.
+	 */
 	#encoded(
 		{ kind, epoch }: Exclude<RoundPurpose, { kind: "align" }>,
 		values: Float64Array = NOTHING,

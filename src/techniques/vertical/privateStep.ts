@@ -31,7 +31,7 @@ export class StepNoise {
 		this.#sampler = tableGaussian(sigmaFor({ noiseMultiplier, sensitivity: this.#grid.sensitivity }));
 	}
 
-	/** Total-variation distance of one value to its exact law. */
+	/** The total variation distance of one sample from the exact distribution. */
 	get distance(): number {
 		return this.#sampler.totalVariationDistance;
 	}

@@ -8,7 +8,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { VerticalJob } from "./verticalSpec.ts";
 
 export type RoundPurpose =
-	/** Are these the same records everywhere, in the same order? */
+	/** Checks that all participants have the same records in the same order. */
 	| { readonly kind: "align" }
 	/** Own parts' outputs for a batch of training records, or a chunk of held-out ones, are summed. */
 	| {
@@ -20,7 +20,7 @@ export type RoundPurpose =
 	  }
 	/** The label holder's errors for the batch come back. `step` counts them over the job. */
 	| { readonly kind: "backward"; readonly epoch: number; readonly chunk: number; readonly step: number }
-	/** The label holder tells how well the held-out records were predicted. */
+	/** The label holder reports the test loss and accuracy. */
 	| { readonly kind: "score"; readonly epoch: number };
 
 const HELD_OUT_SHARE = 0.2;

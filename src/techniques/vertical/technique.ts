@@ -42,11 +42,11 @@ export const verticalLearning: Technique<VerticalJob, VerticalJob, VerticalPlan>
 					? undefined
 					: { mechanism: privacy.mechanism, epsilon: privacy.epsilon, delta: privacy.delta },
 			alignment: alignmentOf(spec),
-			// Whose records are common is told exactly.
+			// The intersection is revealed exactly.
 			isExact: true,
 			comparesKeys: true,
 			answerFrom: (rounds) => splitModelAnswer(spec, rounds),
-			// Own parts never leave, and move once a batch.
+			// A participant's part never leaves the node, and is updated once per batch.
 			siteState: "standing",
 			recorded: { privacy, mechanism: privacy.mechanism, model },
 		};
@@ -93,7 +93,7 @@ function verticalJobPlan(spec: VerticalJob, who: Participation, plan: VerticalPl
 	};
 }
 
-/** Why an organization's columns are none for a vertical job of any model. */
+/** Returns why a dataset cannot be used for vertical learning, or undefined if it can. */
 export function unfit({ data }: Pick<VerticalJob, "data">, own: OwnRecords): Unfit | undefined {
 	const { description, trainingRows, heldOutRows, submitted: holdsLabels } = own;
 	if (description.key === undefined)

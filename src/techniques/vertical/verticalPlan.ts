@@ -30,7 +30,7 @@ export interface VerticalPlan {
 	readonly encoding: EncodingPlan;
 	/** z of everything that is released or trained on; 0 without privacy. */
 	readonly noiseMultiplier: number;
-	/** Standard deviation of each site's share, integer units; 0 without privacy. */
+	/** The standard deviation of each participant's noise share, in integer units; 0 without privacy. */
 	readonly sigmaLocal: number;
 	/** Real value, in norms, of one held-out record in each coordinate of the score. */
 	readonly scoreUnit: number;
@@ -145,7 +145,7 @@ function scoreRoom({ heldOutRecords }: Schedule, { scale }: EncodingPlan, sigma:
 	return (MAX_INTEGER - NOISE_TAIL * sigma) / (Math.max(1, heldOutRecords) * scale);
 }
 
-/** All that participants must agree on beyond the common state. */
+/** Returns the hash of everything that participants must agree on besides the global state. */
 export function verticalPlanHash(spec: VerticalJob, plan: VerticalPlan, who: Participation): Uint8Array {
 	const { cut, length, score, noiseMultiplier, sigmaLocal, scoreUnit, schedule } = plan;
 	// Without the probability of a wrap, which comes of an exponential.
@@ -168,9 +168,9 @@ export function verticalPlanHash(spec: VerticalJob, plan: VerticalPlan, who: Par
 }
 
 /**
- * What a site charges before its contribution leaves: the events of an epoch when the first of them
- * is shown. They stand whatever becomes of the round, since later rounds of the epoch rely on them.
- * Both parts of the data set are charged: the job's held-out records are not the ledger's.
+ * Returns the charges due before a contribution leaves: an epoch's events, when the first of them is
+ * revealed. They remain even if the round is void, because later rounds of the epoch rely on them. Both
+ * partitions are charged, because the job's test set differs from the ledger's.
  */
 export function verticalCharges(
 	spec: VerticalJob,
@@ -191,7 +191,7 @@ export function verticalCharges(
 	return bothParts(event).map((charge) => ({ ...charge, extraDelta, standing: true }));
 }
 
-/** The whole job, at the label holder, whose records pay most. */
+/** Returns the whole job's cost at the label holder, which pays the most. */
 export function totalVerticalCharges(
 	spec: VerticalJob,
 	plan: VerticalPlan,

@@ -27,7 +27,7 @@ export type TransferWorkers = <Name extends keyof TransferWorkerTasks>(
 ) => Promise<Awaited<ReturnType<TransferWorkerTasks[Name]>>["result"]>;
 
 export interface TransferExchange {
-	/** A chunk of an own list: the same each time. */
+	/** Returns a chunk of one of this party's lists, identical each time. */
 	give(list: TransferList, chunk: number): Promise<Uint8Array>;
 	/**
 	 * A chunk of the other's.
@@ -35,13 +35,16 @@ export interface TransferExchange {
 	 * @throws AlthingError `psi.wrong_transfer`, `psi.wrong_claim`
 	 */
 	take(list: TransferList, chunk: number, content: Uint8Array): Promise<number | undefined>;
-	/** All tags are there. @returns how many keys are common */
+	/**
+	 * Computes the intersection once all tags have arrived.
+	 * @returns its size
+	 */
 	match(): Promise<number>;
-	/** Places of own keys that the other organization has, too, as far as it is known. */
+	/** The indices of the local keys that are known to match. */
 	readonly common: PlaceBits;
 }
 
-/** The receiver has one key in a bin, and learns by itself what is common. */
+/** The receiver, which puts at most one key in each bin and computes the intersection. */
 export class ReceiverExchange implements TransferExchange {
 	readonly common: PlaceBits;
 	readonly #id: Uint8Array;
@@ -117,7 +120,9 @@ export class ReceiverExchange implements TransferExchange {
 	}
 }
 
-/** The sender computes the functions of all bins, and learns what is common if the receiver says so. */
+/**
+ * The sender, which holds the OPRF of every bin and learns the intersection only from the receiver's claims.
+ */
 export class SenderExchange implements TransferExchange {
 	readonly common: PlaceBits;
 	readonly #id: Uint8Array;

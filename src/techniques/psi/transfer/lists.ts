@@ -5,20 +5,17 @@ import { CHOICES } from "../../../../crypto/psi/transfer/bins.ts";
 import { CLAIM_BYTES, TAG_BYTES } from "../../../../crypto/psi/transfer/matching.ts";
 import { BIN_BYTES, CHUNK_BINS, COLUMNS } from "../../../../crypto/psi/transfer/obliviousFunction.ts";
 
-/**
- * In the order in which they are sent. The receiver has one key in a bin, and learns which of them are common; the sender
- * computes the functions of all bins.
- */
+/** The lists, in the order in which they are sent. */
 export const TRANSFER_LISTS = {
-	/** Receiver: how many keys it has, and its half of an exchange of keys (Diffie-Hellman). */
+	/** Receiver: its key count and its base OT message. */
 	offer: { unitBytes: 4 + ELEMENT_BYTES, chunkUnits: 1 },
-	/** Sender: its halves, by its secret. */
+	/** Sender: its base OT messages, chosen by the bits of its secret. */
 	answer: { unitBytes: ELEMENT_BYTES, chunkUnits: COLUMNS },
 	/** Receiver: by bin. */
 	bins: { unitBytes: BIN_BYTES, chunkUnits: CHUNK_BINS },
 	/** Sender: tags of a key, one for each bin that it may be in. */
 	tags: { unitBytes: CHOICES * TAG_BYTES, chunkUnits: 16_384 },
-	/** Receiver: what is common, if the sender learns it, too. */
+	/** Receiver: the intersection, if the sender is a recipient. */
 	claims: { unitBytes: CLAIM_BYTES, chunkUnits: 16_384 },
 } as const;
 

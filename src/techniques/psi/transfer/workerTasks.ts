@@ -122,7 +122,7 @@ function joined(keys: readonly Uint8Array[]): Uint8Array {
 	return all;
 }
 
-/** The same in memory that threads share. */
+/** Copies an array into shared memory. */
 export function shared<Words extends Int32Array | Uint32Array>(words: Words): Words {
 	const copy = new (words.constructor as Int32ArrayConstructor)(new SharedArrayBuffer(words.byteLength));
 	copy.set(words);

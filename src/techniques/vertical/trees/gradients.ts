@@ -8,7 +8,9 @@ const COUNT_UNITS = 128;
 
 /** L2, of all sums of a leaf. */
 export const LEAF_SENSITIVITY = Math.ceil(Math.hypot(RESIDUAL_UNITS, CURVATURE_UNITS, COUNT_UNITS));
-/** Of a split's gain: one side's norm moves by a record's residuals, and the gain is rounded. */
+/**
+ * The sensitivity of a split's gain: one side's norm moves by a record's residuals, and the gain is rounded.
+ */
 export const GAIN_SENSITIVITY = RESIDUAL_UNITS + 2;
 
 /** Largest Newton step, in logits. */

@@ -20,9 +20,9 @@ import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { GAIN_SENSITIVITY, LEAF_SENSITIVITY } from "./gradients.ts";
 
 export interface NoiseSizes {
-	/** Of the discrete Gaussian on each sum of a leaf, in integer units. */
+	/** The scale of the discrete Gaussian on each sum of a leaf, in integer units. */
 	readonly leafSigma: number;
-	/** Of the exponential mechanism at each node. */
+	/** The epsilon of the exponential mechanism at each node. */
 	readonly splitEpsilon: number;
 	/** Number of trees that both are sized for. */
 	readonly trees: number;

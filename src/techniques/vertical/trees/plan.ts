@@ -28,10 +28,13 @@ export interface VerticalTreesPlan {
 /** A contribution's level: what its organization drew noise for in that round. */
 export const DRAWN = { nothing: 0, trees: 1, labelsAndTrees: 2 } as const;
 
-/** Everybody holds everybody's trees, in every round's state. */
+/** The limit exists because every round's state contains all organizations' trees. */
 const MAX_ORGANIZATIONS = 16;
 const LABEL_SHARE = 0.7;
-/** By default a shown label is right at no better odds, whatever epsilon is: 12% are wrong. */
+/**
+ * By default, the odds that a published label is correct are capped regardless of epsilon, so at least about
+ * 12% are wrong.
+ */
 const MAX_LABEL_LOG_ODDS = 2;
 
 /** @throws AlthingError `job.invalid`, `privacy.unreachable_target` */
@@ -72,8 +75,9 @@ function labelHolderEvent(
 }
 
 /**
- * The whole price falls in the round in which an organization draws its noise. Other rounds charge an empty event,
- * since the ledger's audit wants a charge for each. Both partitions pay: common records are of either.
+ * Charges the whole cost in the round in which an organization draws its noise. Other rounds charge an empty
+ * event, because the ledger's audit expects a charge for each. Both partitions pay, because aligned records
+ * can come from either.
  */
 export function verticalTreesCharges(
 	spec: VerticalTreesJob,

@@ -38,7 +38,7 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 			rounds: roundsOf(spec),
 			promise: { mechanism, epsilon, delta },
 			alignment: alignmentOf(spec),
-			// Whose records are common is told exactly.
+			// The intersection is revealed exactly.
 			isExact: true,
 			comparesKeys: true,
 			// A draw is kept, and later shown, only where its charge has become final.
@@ -88,7 +88,7 @@ function jobPlan(spec: VerticalTreesJob, who: Participation, plan: VerticalTrees
 			records * classes.length * BOOSTING_BYTES +
 			participants * publicBytes * FRAME_COPIES +
 			comparisonBytes(rows, alignmentOf(spec).maximumRecords),
-		// The common state, in which the labels stand once.
+		// The global state, which contains the labels once.
 		messageBytes: who.participants * (publicBytes - records) + records,
 		passes: {
 			kind: "none",

@@ -5,7 +5,10 @@ import { unfit } from "../technique.ts";
 import { columnCount, MAX_COLUMNS, MAX_DESCRIPTION_BYTES } from "./publication.ts";
 import type { VerticalTreesJob } from "./specification.ts";
 
-/** Why this one is none; undefined where it is. Its description is shown with its trees, so it has to be small. */
+/**
+ * Returns why a dataset cannot be used, or undefined if it can. Its schema is published with its trees, so it
+ * must be small.
+ */
 export function unfitForTrees(spec: VerticalTreesJob, own: OwnRecords): Unfit | undefined {
 	const columns = columnCount(own.description.features);
 	const sizeBytes = encodeCanonical(own.description as never).length;

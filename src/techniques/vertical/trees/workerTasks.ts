@@ -58,8 +58,9 @@ export function contribution(
 }
 
 /**
- * Never in two rounds running: what a site keeps of a round is back only once the next has certified it, so it would
- * draw a second time. Nor when the result would come too late for the model.
+ * Whether this organization may draw its noise in a round. It never draws in consecutive rounds: local state
+ * returns only after the next round certifies it, so it would draw twice. It also does not draw if the result
+ * would come too late.
  */
 function mayDraw({ spec, submitted: holdsLabels }: Organization, round: number): boolean {
 	const delay = holdsLabels ? round : round - ROUNDS_TO_PUBLISH;
