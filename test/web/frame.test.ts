@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { filterRows, pageOf, sortRows } from "../../web/components/tableRows.ts";
 import * as format from "../../web/format.ts";
-import { href, parseRoute } from "../../web/frame/route.ts";
+import { href, parseRoute } from "../../web/route.ts";
 import { coalesce } from "../../web/rpc/coalesce.ts";
 
 describe("addresses", () => {

@@ -4,9 +4,9 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import type { Interval } from "../../src/jobs/results/digits.ts";
 import { formatNumber, formatTime } from "../format.ts";
-import { isDark } from "../frame/theme.ts";
 import { Empty } from "./states.tsx";
 import { type Column, Table } from "./Table.tsx";
+import { isDark } from "./theme.ts";
 
 interface ChartProps {
 	/** Unique on its page. */

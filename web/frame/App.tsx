@@ -3,12 +3,12 @@ import { signal } from "@preact/signals";
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 import { Code, Empty, Failure, Notice, Page } from "../components/index.ts";
 import { pageGroups } from "../pages/index.ts";
+import { href, parseRoute, type Route } from "../route.ts";
 import { RpcError } from "../rpc/error.ts";
 import { connection, followWhileVisible } from "../rpc/events.ts";
 import { may, session, whySignedOut } from "../rpc/session.ts";
 import type { SessionView } from "../rpc/types.ts";
 import { Expiry } from "./Expiry.tsx";
-import { href, parseRoute, type Route } from "./route.ts";
 import { Sidebar } from "./Sidebar.tsx";
 
 const route = signal(parseRoute(location.hash));

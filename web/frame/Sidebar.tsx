@@ -4,15 +4,15 @@
  */
 import { useState } from "preact/hooks";
 import { Status } from "../components/index.ts";
+import { isDark, switchTheme } from "../components/theme.ts";
 import { formatWords } from "../format.ts";
 import { pageGroups } from "../pages/index.ts";
+import { href } from "../route.ts";
 import { connection } from "../rpc/events.ts";
 import { useQuery } from "../rpc/hooks.ts";
 import { may } from "../rpc/session.ts";
 import type { SessionView } from "../rpc/types.ts";
-import { href } from "./route.ts";
 import { signOut } from "./signIn.ts";
-import { isDark, switchTheme } from "./theme.ts";
 
 export function Sidebar(props: {
 	readonly session: SessionView;

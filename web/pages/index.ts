@@ -1,7 +1,7 @@
 /** The list of pages, in navigation order. */
 
 import type { ComponentType } from "preact";
-import type { Route } from "../frame/route.ts";
+import type { Route } from "../route.ts";
 import type { MethodName } from "../rpc/types.ts";
 import { Alerts } from "./alerts/Alerts.tsx";
 import { AuditLog } from "./audit/AuditLog.tsx";

@@ -12,7 +12,7 @@ import {
 	Time,
 } from "../../components/index.ts";
 import { counted, formatCount } from "../../format.ts";
-import { href, type Route } from "../../frame/route.ts";
+import { href, type Route } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { useAction, useQuery } from "../../rpc/hooks.ts";
 import {

@@ -2,7 +2,7 @@
 import type { Entry } from "../../../src/audit/entry.ts";
 import { Download, Loaded, Section, Status, Table } from "../../components/index.ts";
 import { formatCount, formatTime } from "../../format.ts";
-import { href } from "../../frame/route.ts";
+import { href } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { useOrganizations, useQuery } from "../../rpc/hooks.ts";
 import type { ResultOf } from "../../rpc/types.ts";

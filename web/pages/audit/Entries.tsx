@@ -5,7 +5,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Entry } from "../../../src/audit/entry.ts";
 import { type Column, Field, Loaded, Table } from "../../components/index.ts";
 import { formatTime } from "../../format.ts";
-import { href, navigate, type Route } from "../../frame/route.ts";
+import { href, navigate, type Route } from "../../route.ts";
 import { useOrganizations, useQuery } from "../../rpc/hooks.ts";
 import { useJobLinks } from "../node/parts.tsx";
 import { Cover, type Witnessing } from "./Checkpoints.tsx";

@@ -1,7 +1,7 @@
 /** One audit entry with its fields and its inclusion proof. */
 import { Code, Download, Facts, Loaded, Page, Section, Sentence } from "../../components/index.ts";
 import { formatTime, MISSING } from "../../format.ts";
-import { href } from "../../frame/route.ts";
+import { href } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { useOrganizations, useQuery } from "../../rpc/hooks.ts";
 import { useJobLinks } from "../node/parts.tsx";

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { Confirm, Empty, Failure, Loaded, Notice, Page, Stat } from "../../components/index.ts";
 import { counted, formatCount, formatTime, MISSING } from "../../format.ts";
-import { href, type Route } from "../../frame/route.ts";
+import { href, type Route } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";

@@ -13,7 +13,7 @@ import {
 	type Tone,
 } from "../../components/index.ts";
 import { formatNumber, formatWords } from "../../format.ts";
-import { href } from "../../frame/route.ts";
+import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import {
 	type Account,

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { Loaded, Page, Section, Table } from "../../components/index.ts";
 import { formatDuration } from "../../format.ts";
-import { href, navigate, type Route } from "../../frame/route.ts";
+import { href, navigate, type Route } from "../../route.ts";
 import { privacyText } from "../jobs/Disclosure.tsx";
 import { Charts } from "../jobs/History.tsx";
 import { JobState } from "../jobs/JobState.tsx";

@@ -15,7 +15,7 @@ import {
 	Tabs,
 } from "../../components/index.ts";
 import { formatCount, formatTime, formatWords } from "../../format.ts";
-import { href, type Route } from "../../frame/route.ts";
+import { href, type Route } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { type Control, ControlDetail, type Law, provisionsOf, Verdict } from "./ControlDetail.tsx";

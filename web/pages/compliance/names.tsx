@@ -1,6 +1,6 @@
 /** Replaces the peer ids and job ids in audit text with names and links. */
 import type { ComponentChildren } from "preact";
-import { href } from "../../frame/route.ts";
+import { href } from "../../route.ts";
 import { useOrganizations, useQuery } from "../../rpc/hooks.ts";
 
 export type WithNames = (text: string) => ComponentChildren;

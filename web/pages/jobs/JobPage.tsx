@@ -13,7 +13,7 @@ import {
 	Time,
 } from "../../components/index.ts";
 import { formatCount, formatState, formatWords } from "../../format.ts";
-import { href } from "../../frame/route.ts";
+import { href } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";

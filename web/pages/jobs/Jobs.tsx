@@ -1,7 +1,7 @@
 /** The Jobs page. `#/jobs/ID` shows one job. */
 import { type Column, Loaded, Page, Table, Tabs, Time } from "../../components/index.ts";
 import { formatWords } from "../../format.ts";
-import { href, type Route } from "../../frame/route.ts";
+import { href, type Route } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { RpcError } from "../../rpc/error.ts";
 import { useLive, useOrganizations } from "../../rpc/hooks.ts";

@@ -3,7 +3,7 @@
 import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { Code, Facts, Loaded, Page, Section, Stat, Table, Time } from "../../components/index.ts";
 import { counted, EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
-import { href } from "../../frame/route.ts";
+import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { type Block, cardSections } from "./card.ts";

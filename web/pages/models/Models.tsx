@@ -2,7 +2,7 @@
 import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { Loaded, Page, Table, Time } from "../../components/index.ts";
 import { EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
-import { href, type Route } from "../../frame/route.ts";
+import { href, type Route } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { ModelPage } from "./ModelPage.tsx";
 import { lossOf, scoreOf } from "./metrics.ts";

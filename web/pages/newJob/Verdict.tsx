@@ -1,7 +1,7 @@
 /** The node's verdict on a job file, the job's cost and the submit button. */
 import { Confirm, Facts, Failure, Meter, Notice, Section, Sentence, Status } from "../../components/index.ts";
 import { counted, formatBytes, formatCount, formatNumber } from "../../format.ts";
-import { href, navigate } from "../../frame/route.ts";
+import { href, navigate } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import type { RpcError } from "../../rpc/error.ts";
 import type { ResultOf } from "../../rpc/types.ts";

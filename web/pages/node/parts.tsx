@@ -1,6 +1,6 @@
 /** Helpers shared by the operator pages. */
 import { formatDuration, MISSING } from "../../format.ts";
-import { href } from "../../frame/route.ts";
+import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 
 /** Formats a clock offset. Less than a second may just be network delay. */

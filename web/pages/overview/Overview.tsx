@@ -1,7 +1,7 @@
 /** The Overview page: pending requests, active jobs, budgets and members. */
 import { Facts, Loaded, Notice, Page, Section, Stat, Time } from "../../components/index.ts";
 import { counted, formatCount, MISSING } from "../../format.ts";
-import { href } from "../../frame/route.ts";
+import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";

@@ -1,6 +1,6 @@
 /** Short excerpts of other pages for the overview. */
 import { type Column, Loaded, Section, Status, Table } from "../../components/index.ts";
-import { href } from "../../frame/route.ts";
+import { href } from "../../route.ts";
 import { type Query, useQuery } from "../../rpc/hooks.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { type Balance, balancesOf, shareUsed } from "../budgets/balances.ts";

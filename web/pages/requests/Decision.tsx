@@ -1,7 +1,7 @@
 /** Approves or refuses a request through the RPC method for its kind. */
 import { signal } from "@preact/signals";
 import { Confirm, Field } from "../../components/index.ts";
-import { href, navigate } from "../../frame/route.ts";
+import { href, navigate } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";

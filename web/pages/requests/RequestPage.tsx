@@ -14,7 +14,7 @@ import {
 	Time,
 } from "../../components/index.ts";
 import { formatNumber, formatPercent, formatState } from "../../format.ts";
-import { href } from "../../frame/route.ts";
+import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { Disclosure } from "../jobs/Disclosure.tsx";

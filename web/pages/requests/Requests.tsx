@@ -2,7 +2,7 @@
 import { useEffect } from "preact/hooks";
 import { type Column, Loaded, Notice, Page, Section, Status, Table, Time } from "../../components/index.ts";
 import { formatWords } from "../../format.ts";
-import { href, type Route } from "../../frame/route.ts";
+import { href, type Route } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { KINDS, lastDecision } from "./Decision.tsx";
