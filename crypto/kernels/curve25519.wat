@@ -1,14 +1,18 @@
-;; Multiples by one secret scalar, and hashes as points, on Curve25519 (X25519, RFC 7748) and in ristretto255 (RFC 9496), two
-;; at a time in the lanes of vectors: what private set intersection mostly is. curve25519.ts calls it.
+;; Bulk scalar multiplication by one secret, and hashing to the curve, on Curve25519 (X25519, RFC 7748) and
+;; ristretto255 (RFC 9496). These operations dominate PSI. Two points are processed at a time in SIMD lanes.
+;; Called from curve25519.ts.
 ;;
-;; A field element modulo p = 2^255 - 19 is five limbs of 51 bits, lowest first, each a float64 from about -2^50 to 2^50,
-;; in 80 bytes for two lanes. Two multiply-adds take a product of limbs apart: one rounds it to a multiple of 2^51, beside
-;; a number so large that its last bits count these; the other gives what is left, beside 1.5 * 2^52. The bits of both are added up as integers; what is constant in them is taken off at the end.
-;; Limbs on the stack are such integers. One factor of a product may be twice as large.
+;; A field element modulo p = 2^255 - 19 has five 51-bit limbs, lowest first. Each limb is a float64 between
+;; about -2^50 and 2^50, and two lanes occupy 80 bytes. Two multiply-adds split a product of limbs. The first
+;; adds a large constant, which rounds the product to a multiple of 2^51 and leaves that multiple in the low
+;; mantissa bits. The second yields the remainder, offset by 1.5 * 2^52. Both bit patterns are accumulated as
+;; integers, and the constants are subtracted at the end. Limbs on the stack are such integers. One factor of
+;; a product may be twice as large.
 ;;
-;; Nothing branches on elements or on bits of the scalar, and no address depends on them.
-;; `npm run wasm` writes these instructions as bytes to curve25519Bytes.ts, a second time for processors without fused
-;; multiply-add, where $remainder takes the place of f64x2.relaxed_nmadd.
+;; No branch or address depends on elements or scalar bits. A second build, for processors without fused
+;; multiply-add, replaces f64x2.relaxed_nmadd with $remainder.
+;;
+;; `npm run wasm` assembles this file into curve25519Bytes.ts.
 (module
   (memory (export "memory") 13 13)
   (global (export "scalarAt") i32 (i32.const 1536))

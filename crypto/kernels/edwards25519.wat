@@ -1,11 +1,13 @@
-;; Arithmetic modulo p = 2^255 - 19, and on the curve edwards25519 below ristretto255 (RFC 9496), for sums of many
-;; multiples of public elements (elementSums.ts). Branches and lookups depend on the scalars: nothing for keys.
-;; `npm run wasm` writes these instructions as bytes to edwards25519Bytes.ts.
+;; Arithmetic modulo p = 2^255 - 19 and on edwards25519, the curve underlying ristretto255 (RFC 9496), for
+;; multi-scalar multiplication (elementSums.ts). Branches and lookups depend on the scalars, so never use it
+;; with keys.
 ;;
-;; A field element is ten signed 32-bit limbs of 26, 25, 26, ... bits, lowest first, and two of zero: 48 bytes. Limbs
-;; of sums and differences of up to four products may be multiplied without being reduced: column sums stay below 2^62.
-;; A point is X, Y, Z, T with x = X/Z, y = Y/Z, T = XY/Z (Hisil et al. 2008): 192 bytes.
-;; An addend is Y + X, Y - X, Z, 2 d T of a point: 192 bytes.
+;; A field element has ten signed 32-bit limbs of 26, 25, 26, ... bits, lowest first, padded with zeros to 48
+;; bytes. Sums and differences of up to four products can be multiplied without reduction, since column sums
+;; stay below 2^62. A point is X, Y, Z, T with x = X/Z, y = Y/Z, T = XY/Z (Hisil et al. 2008). An addend is a
+;; point's Y + X, Y - X, Z, 2 d T. Each occupies 192 bytes.
+;;
+;; `npm run wasm` assembles this file into edwards25519Bytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;        0  constants and variables of the caller (elementSums.ts)

@@ -1,5 +1,7 @@
-;; Gates on labels of 16 bytes, a row of lanes at a time: garbling.ts tells what for, and has AES done in between.
-;; `npm run wasm` writes these instructions as bytes to gatesBytes.ts. Places are in bytes; a count is at least 1.
+;; Half-gates garbling and evaluation on 16-byte labels, one row of lanes at a time. garbling.ts runs AES
+;; between the calls. Offsets are in bytes, and counts must be at least 1.
+;;
+;; `npm run wasm` assembles this file into gatesBytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;            0  difference of the two labels of a lane       16

@@ -1,7 +1,8 @@
-;; Polynomials over GF(2^8), sixteen side by side, at one public point by Horner's rule: gf256.ts tells what for.
-;; A product with the point is two lookups in tables of the point's sixteen low and high products. The lookups
-;; are permutations of a register (PSHUFB, TBL): secret bytes address no memory. `npm run wasm` writes these
-;; instructions as bytes to gf256EvaluationBytes.ts.
+;; Evaluates sixteen polynomials over GF(2^8) in parallel at one public point, by Horner's rule (gf256.ts).
+;; Multiplying by the point uses two lookups, in tables of its products with the low and high nibbles. The
+;; lookups are register shuffles (PSHUFB, TBL), so secret bytes never address memory.
+;;
+;; `npm run wasm` assembles this file into gf256EvaluationBytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;            0  products      32, of the point with 0 to 15 and with 0, 16, .. 240

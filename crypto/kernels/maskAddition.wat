@@ -1,6 +1,7 @@
-;; Adds a block of keystream to a block of a vector, or takes it away: 64 bytes a turn, as lanes of 16 or
-;; of 32 bits that wrap around. maskStream.ts tells what for; `npm run wasm` writes these instructions as
-;; bytes to maskAdditionBytes.ts.
+;; Adds a block of keystream to a vector, or subtracts it (maskStream.ts). Each iteration handles 64 bytes as
+;; wrapping 16- or 32-bit lanes.
+;;
+;; `npm run wasm` assembles this file into maskAdditionBytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;            0  total   65536

@@ -1,7 +1,8 @@
-;; Arithmetic modulo p = 2^127 - 1 on blocks: field.ts tells what for. An element is two words, the low one
-;; first, reduced to [0, p). A product is sixteen of 32 bits each; 2^127 = 1 folds what is above. Nothing branches
-;; on elements, addresses depend on none, and multiplication takes no longer for some: constant in time wherever
-;; the processor's multiplication is. `npm run wasm` writes these instructions as bytes to p127Bytes.ts.
+;; Vector arithmetic modulo p = 2^127 - 1 (field.ts). An element is two words, low word first, reduced to [0,
+;; p). A product uses sixteen 32-bit multiplications, and is reduced using 2^127 = 1. No branch or address
+;; depends on elements, so the code is constant time wherever the processor's multiplication is.
+;;
+;; `npm run wasm` assembles this file into p127Bytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;            0  left        4,096 words

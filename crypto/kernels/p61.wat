@@ -1,7 +1,8 @@
-;; Arithmetic modulo p = 2^61 - 1 on blocks: field.ts tells what for. An element is one word, reduced to
-;; [0, p). A product is four of halves of 31 and 30 bits; 2^61 = 1 folds what is above. Nothing branches on
-;; elements, addresses depend on none, and multiplication takes no longer for some: constant in time wherever the
-;; processor's multiplication is. `npm run wasm` writes these instructions as bytes to p61Bytes.ts.
+;; Vector arithmetic modulo p = 2^61 - 1 (field.ts). An element is one word, reduced to [0, p). A product uses
+;; four multiplications of 31- and 30-bit halves, and is reduced using 2^61 = 1. No branch or address depends
+;; on elements, so the code is constant time wherever the processor's multiplication is.
+;;
+;; `npm run wasm` assembles this file into p61Bytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;            0  left     4,096 words

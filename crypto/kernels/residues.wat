@@ -1,6 +1,8 @@
-;; Elements of the fields of crypto/mpc/fields modulo primes, and back, and what a ciphertext's polynomial gets added:
-;; residues.ts and plaintexts.ts tell what for. Quotients are estimated in floating point, which is off by a few; differences are exact modulo 2^64, and then small. Nothing branches
-;; on numbers or looks anything up by them. `npm run wasm` writes these instructions as bytes to residuesBytes.ts.
+;; Converts MPC field elements to and from residues modulo primes, and adds terms to ciphertext polynomials
+;; (residues.ts, plaintexts.ts). Quotients are estimated in floating point with a small error, so the
+;; remainders, computed exactly modulo 2^64, are small. No branch or address depends on the values.
+;;
+;; `npm run wasm` assembles this file into residuesBytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;            0  elements   8,192 of up to two words, the low one first

@@ -1,5 +1,7 @@
-;; Values of 8 to 32 bits to one long little-endian number and back, 16384 at a time: ringPacking.ts tells what for.
-;; `npm run wasm` writes these instructions as bytes to ringPackingBitsBytes.ts.
+;; Packs 8- to 32-bit values into a little-endian bit string and unpacks them, 16384 at a time
+;; (ringPacking.ts).
+;;
+;; `npm run wasm` assembles this file into ringPackingBitsBytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;            0  values  16384 x u32

@@ -1,8 +1,9 @@
-;; The sums of ringProjection.ts for values of 16 bits, mod 2^16: 512 groups of eight coordinates at a time.
-;; Four coordinates have sixteen subset sums, whose low and high bytes are two registers; a byte of keystream
-;; looks up two such subsets, for sixteen projections at once. `npm run wasm` writes these instructions as bytes
-;; to ringProjectionSumsBytes.ts.
-;; Indices are below 16, for which the relaxed swizzle gives the same on every processor.
+;; The projections of ringProjection.ts for 16-bit values modulo 2^16, on 512 groups of eight coordinates at a
+;; time. The sixteen subset sums of four coordinates fill two registers, for their low and high bytes. Each
+;; keystream byte selects two subsets, for sixteen projections in parallel. Indices are below 16, where the
+;; relaxed swizzle is deterministic across processors.
+;;
+;; `npm run wasm` assembles this file into ringProjectionSumsBytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;            0  values   4096 x u16

@@ -1,5 +1,6 @@
-;; BLAKE2s (RFC 7693, without a key, digests of 32 bytes) of messages of one block, four at a time, one in each lane.
-;; rowHash.ts tells what for; `npm run wasm` writes these instructions as bytes to rowHashBytes.ts.
+;; Unkeyed BLAKE2s-256 (RFC 7693) of single-block messages, four at a time in SIMD lanes (rowHash.ts).
+;;
+;; `npm run wasm` assembles this file into rowHashBytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;            0  order of a round's words   160: ten rounds, each word as its place in a group

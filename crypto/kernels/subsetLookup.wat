@@ -1,8 +1,9 @@
-;; Projections of values of up to 32 bits, mod 2^32: ringProjection.ts and signProjection.ts tell what for. Four
-;; coordinates have sixteen subset sums, kept as four registers, one for each byte of the sums; so a register of
-;; keystream looks up subsets for sixteen projections at once. `npm run wasm` writes these instructions as bytes to
-;; subsetLookupBytes.ts.
-;; Indices are below 16, for which the relaxed swizzle gives the same on every processor.
+;; Projections of values of up to 32 bits modulo 2^32 (ringProjection.ts, signProjection.ts). The sixteen
+;; subset sums of four coordinates fill four registers, one per byte. A register of keystream selects subsets
+;; for sixteen projections in parallel. Indices are below 16, where the relaxed swizzle is deterministic
+;; across processors.
+;;
+;; `npm run wasm` assembles this file into subsetLookupBytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;            0  values  1024 x u32

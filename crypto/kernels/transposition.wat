@@ -1,5 +1,7 @@
-;; Turns 32 columns of bits into rows, 128 of them at a time: four squares of 32 by 32 bits, one in each lane.
-;; transposition.ts tells what for; `npm run wasm` writes these instructions as bytes to transpositionBytes.ts.
+;; Transposes 32 bit columns into rows, 128 rows at a time, as one 32 x 32 block per SIMD lane
+;; (transposition.ts).
+;;
+;; `npm run wasm` assembles this file into transpositionBytes.ts.
 ;;
 ;; Memory, in bytes:
 ;;            0  squares  512

@@ -16,7 +16,7 @@ import type { ModelSpec } from "./jobModel.ts";
 import type { LoadedModel } from "./recordedModels.ts";
 import { factsOf, type ModelFacts, shownMetrics } from "./records.ts";
 
-/** Of a card that goes with no files. */
+/** Returns the facts for a card that is not accompanied by exported files. */
 export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 	const facts = factsOf(record);
 	const { description } = spec.data;
@@ -32,7 +32,7 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 			label: labelLine(description, isTreeJob(spec) ? tableOf(spec) : modelOf(spec)),
 		},
 		privacy: privacyOf(spec, facts),
-		// A model keeps the federated form of its job, also where one organization trained alone.
+		// A model stores the federated form of its job, even if a single organization trained it.
 		disclosure: stateDisclosure(isAlone ? { ...spec, technique: "differential_privacy" } : spec, {
 			nameOf: (peer) => peer,
 		}),
@@ -54,7 +54,7 @@ function privacyOf(spec: ModelSpec, { epsilonSpent, delta }: ModelFacts): ModelC
 				privacy.unit === "client"
 					? "all records of one organization, or none"
 					: "one record added or removed",
-			// A job that spent nothing yet still has the bound that it was planned with.
+			// If the job has spent nothing yet, report its planned bound.
 			epsilon: epsilonSpent ?? privacy.epsilon,
 			delta: delta ?? privacy.delta,
 			accountant: `${"noiseSchedule" in privacy && privacy.noiseSchedule === "adaptive" ? "Renyi privacy filter, for noise that adapts to earlier releases" : "the tighter of privacy loss distribution and Renyi accounting"}; discrete noise is accounted for as a post-processing of Gaussian noise`,
@@ -103,7 +103,7 @@ function trainerLimits({ model, privacy }: ModelSpec): string[] {
 	];
 }
 
-/** @param isBinned whether the model takes bins of values, not scaled ones */
+/** @param isBinned whether the model uses binned values instead of scaled ones */
 function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] {
 	const range = { unit: ", scaled to [0, 1]", symmetric: ", scaled to [-1, 1]", none: "" }[features.scale];
 	const clamped = (least: number | string, largest: number | string) =>
@@ -133,7 +133,7 @@ function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] 
 	});
 }
 
-/** As the exported files have it, output by output. */
+/** Describes the label and the outputs, in the order of the exported files. */
 function labelLine({ label }: DatasetSchema, model: Pick<Model, "task">): string {
 	if (label.kind === "none") return "none";
 	const outputs = outputNames(model, { label });

@@ -8,10 +8,10 @@ import { usesAllRecords } from "../../src/techniques/training/job/statisticsChoi
 import type { ModelSpec } from "./jobModel.ts";
 import type { ModelMetrics } from "./records.ts";
 
-/** Digits of a metric without an interval. */
+/** Significant digits for a metric without an interval. */
 const DIGITS = { exact: 4, noisy: 2 };
 
-/** Rounded to the digits that their intervals support. */
+/** Returns the metrics, rounded to the precision that their intervals support. */
 export function cardMetrics(
 	{ data, privacy }: ModelSpec,
 	shown: ModelMetrics,
@@ -34,7 +34,10 @@ export function cardMetrics(
 	return { metrics, ...(Object.keys(intervals).length > 0 && { intervals }) };
 }
 
-/** @param rounds that made the model */
+/**
+ * Returns the caveats for the card's metrics.
+ * @param rounds the number of rounds that produced the model
+ */
 export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number): string[] {
 	const { privacy, training } = spec;
 	if ("records" in training && usesAllRecords({ training }))

@@ -14,14 +14,16 @@ export class EvaluatedModels {
 		this.#recorded = recorded;
 	}
 
-	/** For this organization itself: any model. As {@link RecordedModels.find}. */
+	/** Finds any model, for local use. See {@link RecordedModels.find}. */
 	find(name: string): Promise<LoadedModel> {
 		return this.#recorded.find(name);
 	}
 
 	/**
-	 * For other members: finished common models alone. Of any other they do not even learn whether it is here.
-	 * @throws AlthingError `evaluation.not_released`, `evaluation.other_records`, `model.clustered`, `model.missing_state`
+	 * Resolves models for other members, who may use only released global models. The error does not reveal
+	 * whether any other model exists.
+	 * @throws AlthingError `evaluation.not_released`, `evaluation.other_records`, `model.clustered`,
+	 *   `model.missing_state`
 	 */
 	released(names: readonly ModelName[], description: DatasetSchema): Promise<PortableModel[]> {
 		return Promise.all(

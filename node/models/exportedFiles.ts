@@ -11,12 +11,12 @@ export function textFile(name: string, mediaType: string, content: string): Mode
 	return { name, mediaType, bytes: new TextEncoder().encode(content) };
 }
 
-/** SHA-256 in hex by name. */
+/** Returns each file's hex SHA-256, by name. */
 export function hashesOf(files: readonly ModelArtifact[]): Record<string, string> {
 	return Object.fromEntries(files.map(({ name, bytes }) => [name, toHex(sha256(bytes))]));
 }
 
-/** The card for people and for programs, and the federation's signature once there is one. */
+/** Returns the card as Markdown and JSON, plus the federation's signature if it exists. */
 export function cardFiles(card: ModelCard<object>, markdown: string): ModelArtifact[] {
 	return [
 		textFile("model-card.md", "text/markdown; charset=utf-8", markdown),

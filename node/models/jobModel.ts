@@ -8,25 +8,28 @@ import type { PersonalEvaluation } from "../../src/techniques/training/local/loc
 import type { ResolvedTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../api/jobs/models.ts";
 
-/** A job that leaves one model. */
+/** A job that produces a model. */
 export type ModelSpec = ResolvedJobSpec | ResolvedTreeJob;
 
 export interface ModelSource<Spec extends ModelSpec> {
 	readonly jobId: string;
 	readonly spec: Spec;
-	/** The encoded common state, in bytes of the caller's own. @throws AlthingError `model.missing_state` */
+	/**
+	 * Returns the encoded global state, in a buffer that the caller owns.
+	 * @throws AlthingError `model.missing_state`
+	 */
 	state(): Promise<Uint8Array>;
 }
 
 export interface ModelIdentity {
-	/** As on the card. */
+	/** The parameter hash shown on the model card. */
 	readonly hash: Uint8Array;
 	readonly parameterCount: number;
 }
 
 /**
- * `personal` asks for this organization's own model: `model.no_personal` where there is none. Without it,
- * `model.clustered` where there is no one common model.
+ * Methods with a `personal` argument use this organization's personal model, and throw `model.no_personal` if
+ * there is none. Without it, they throw `model.clustered` if the job has several global models.
  */
 export interface JobModel {
 	readonly formats: readonly ModelFormat[];
@@ -34,20 +37,26 @@ export interface JobModel {
 	readonly isCommon: boolean;
 	/** Cheap enough for every round. */
 	identity(): Promise<ModelIdentity>;
-	/** Markdown. */
+	/** Renders the model card as Markdown. */
 	card(facts: ModelCardFacts): Promise<string>;
-	/** How this organization's own model does; undefined where it has none. */
+	/** Returns the personal model's evaluation, or undefined if there is no personal model. */
 	personalEvaluation(): Promise<Partial<PersonalEvaluation> | undefined>;
-	/** The main file first. @throws AlthingError `model.wrong_format`, `learning.not_finite` */
+	/**
+	 * Exports the model, with the main file first.
+	 * @throws AlthingError `model.wrong_format`, `learning.not_finite`
+	 */
 	artifacts(
 		format: ModelFormat,
 		facts: ModelCardFacts,
 		personal: boolean,
 		showsOwnFigures: boolean,
 	): Promise<ModelArtifact[]>;
-	/** What the federation signs: SHA-256 in hex of the files of all formats. Undefined where there are several models. */
+	/**
+	 * Returns the hex SHA-256 of the files of all formats, which the federation signs. Undefined if the job has
+	 * several models.
+	 */
 	fileHashes(): Promise<Record<string, string> | undefined>;
-	/** For a thread that reads records. */
+	/** Returns the model in a form that can be sent to a worker thread. */
 	portable(personal: boolean): Promise<PortableModel>;
 	/** @throws AlthingError `model.bad_input`, `model.not_finite` */
 	predict(rows: readonly PredictedRow[], personal: boolean): Promise<Predictions>;

@@ -7,15 +7,17 @@ import { importOnnx } from "../../src/learning/formats/onnx.ts";
 import { importSafetensors } from "../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 
-/** Headers and graphs beside the weights. */
+/** The allowance for headers and graphs, in addition to the weights. */
 const BESIDE_WEIGHTS_BYTES = 4 * 2 ** 20;
 
 /**
- * @param path of an `.onnx` or `.safetensors` file, or the `model.json` of a TensorFlow.js LayersModel,
- *   whose weights lie beside it
- * @param largestBytes that the weights may take
- * @throws AlthingError `model.unreadable` naming the path and why, never what is in it; `learning.invalid_onnx`,
- *   `learning.invalid_safetensors`, `learning.invalid_layers_model`, `learning.invalid_model`, `learning.not_finite`
+ * Imports a model file.
+ * @param path an `.onnx` or `.safetensors` file, or the `model.json` of a TensorFlow.js LayersModel with its
+ *   weights in the same folder
+ * @param largestBytes the maximum size of the weights
+ * @throws AlthingError `model.unreadable`, which never quotes the file's content; `learning.invalid_onnx`,
+ *   `learning.invalid_safetensors`, `learning.invalid_layers_model`, `learning.invalid_model`,
+ *   `learning.not_finite`
  */
 export async function readModelFile(path: string, largestBytes: number): Promise<TrainedModel> {
 	if (path.endsWith(".onnx")) return importOnnx(await bytesOf(path, largestBytes));

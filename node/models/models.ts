@@ -35,33 +35,36 @@ import { StartingModels } from "./startingModels.ts";
 import { JobTrees, type TreeOptions } from "./trees/jobTrees.ts";
 
 export interface ModelsOptions extends RecordedModelsOptions, NetworkOptions, TreeOptions {
-	/** The federation's signature under a job's model, once there is one. */
+	/** Returns the federation's signature on a job's model, if it exists. */
 	readonly signature?: (jobId: string) => Promise<FederationSignature | undefined>;
-	/** Parameters that an attached trainer's process came with, by their hash: a job may start from them. */
+	/** Looks up an attached trainer's initial parameters by hash, so that a job can start from them. */
 	readonly attached?: (hash: string) => Float32Array | undefined;
-	/** Parameters that other members take at once: no job can go on from more. Default 64 MiB. */
+	/**
+	 * The maximum size of a starting model, which must fit in one transfer to other members. Defaults to 64
+	 * MiB.
+	 */
 	readonly largestStartBytes?: number;
 }
 
 const RELEASED_KEPT = 64;
-/** Behind a model's id: this organization's own model. */
+/** The model id suffix that selects the personal model. */
 const PERSONAL = "-personal";
 
 export class Models implements ModelService {
-	/** What jobs go on from. */
+	/** The models that jobs start from. */
 	readonly starting: StartingModels;
 	readonly evaluated: EvaluatedModels;
 	readonly #store: ModelsOptions["store"];
 	readonly #recorded: RecordedModels;
 	readonly #signature: NonNullable<ModelsOptions["signature"]>;
 	/**
-	 * The files written last. A client asks for their names first and then for one after the
-	 * other; meanwhile a running job may have gone on, and they must belong together.
+	 * The most recent export. A client lists the files and then fetches them one by one, and they must stay
+	 * consistent even if the job advances in between.
 	 */
 	#latest:
 		| { readonly key: string; readonly isSigned: boolean; readonly artifacts: readonly ModelFile[] }
 		| undefined;
-	/** What is signed of released models: their files are hashed once for all members that ask. */
+	/** The signed facts of released models, cached so that their files are hashed only once. */
 	readonly #released = new Map<string, { readonly state: string; readonly model: ReleasedModel }>();
 
 	constructor(options: ModelsOptions) {
@@ -92,7 +95,10 @@ export class Models implements ModelService {
 		return this.#recorded.record(finished);
 	}
 
-	/** Of this organization's own network where the job has one, else of the common one. @throws AlthingError `model.not_found` */
+	/**
+	 * Returns the parameters of the job's personal network if it has one, and otherwise of the global one.
+	 * @throws AlthingError `model.not_found`
+	 */
 	async parameters(jobId: string): Promise<Float32Array> {
 		const { model } = await this.#recorded.find(jobId);
 		if (model instanceof JobNetwork) return await model.parameters();
@@ -116,7 +122,7 @@ export class Models implements ModelService {
 		const { record, spec, model } = loaded;
 		const personal = await model.personalEvaluation();
 		const signed = await this.#signed(record.jobId);
-		// Every export begins here: files from before the federation signed are not given out again.
+		// Every export starts here, so drop cached files that predate the signature.
 		if ("signature" in signed && this.#latest?.key.startsWith(`${record.id}/`) && !this.#latest.isSigned)
 			this.#latest = undefined;
 		return {
@@ -131,10 +137,10 @@ export class Models implements ModelService {
 	}
 
 	/**
-	 * @param params.model the model's id, its job's id or an unambiguous prefix of that; behind it
-	 *   `-personal` for this organization's own model
-	 * @throws AlthingError `model.not_found`; `model.no_personal` where there is no model of its own,
-	 *   `model.clustered` where there is no one common model, `model.wrong_format`
+	 * Returns a model's exported files.
+	 * @param params.model a model id, job id or unambiguous job id prefix; append `-personal` for the personal
+	 *   model
+	 * @throws AlthingError `model.not_found`, `model.no_personal`, `model.clustered`, `model.wrong_format`
 	 */
 	async artifacts(
 		params: { model: string; format: ModelFormat },
@@ -142,7 +148,7 @@ export class Models implements ModelService {
 	): Promise<readonly ModelFile[]> {
 		const { model, format } = params;
 		const asked = model.endsWith(PERSONAL);
-		// A personal model's card has exact figures of the held-out records, which `model.show` keeps from this role too.
+		// A personal model's card has exact test set metrics, which `model.show` also hides from this role.
 		const showsOwnFigures = !asked || context?.caller.role !== "data_scientist";
 		const variant = showsOwnFigures ? format : `${format}/without-figures`;
 		if (this.#latest?.key === `${model}/${variant}`) return this.#latest.artifacts;
@@ -150,7 +156,7 @@ export class Models implements ModelService {
 		const signed = asked ? {} : await this.#signed(loaded.record.jobId);
 		const id = `${loaded.record.id}${asked ? PERSONAL : ""}`;
 		const key = `${id}/${variant}`;
-		// A personal model may change without a new common one, when the job is over.
+		// After the job ends, a personal model can change while the global one does not.
 		if (!asked && this.#latest?.key === key) return this.#latest.artifacts;
 		const files = await loaded.model.artifacts(
 			format,
@@ -163,7 +169,7 @@ export class Models implements ModelService {
 		return artifacts;
 	}
 
-	/** @param params.personal by this organization's own model; as {@link artifacts} otherwise */
+	/** @param params.personal whether to use the personal model; errors are as for {@link artifacts} */
 	async predict({
 		job,
 		rows,
@@ -177,14 +183,17 @@ export class Models implements ModelService {
 		return await model.predict(rows, personal);
 	}
 
-	/** Jobs that others took part in and whose last round is over. */
+	/** Returns the ids of finished jobs with several participants and a shared model. */
 	async releasedJobs(): Promise<string[]> {
 		const models = await this.#store.models.list();
 		const loaded = await Promise.all(models.map((record) => this.#recorded.load(record)));
 		return loaded.filter(isReleased).map(({ record }) => record.jobId);
 	}
 
-	/** What the federation signs of a job's model; undefined before its last round is over, where there is no common one, and while the disk lacks it. */
+	/**
+	 * Returns the facts that the federation signs about a job's model. Undefined if the job is unfinished, has
+	 * no single global model, or its state is missing from disk.
+	 */
 	async released(jobId: string): Promise<ReleasedModel | undefined> {
 		const loaded = await this.#recorded.ofJob(jobId);
 		if (loaded === undefined || !isReleased(loaded)) return undefined;
@@ -192,7 +201,7 @@ export class Models implements ModelService {
 		const known = this.#released.get(jobId);
 		if (known?.state === state) return known.model;
 		const model = await this.#described(loaded).catch((error: unknown) => {
-			// The disk has lost it, until another participant gives it back; or it is no model that anybody could use.
+			// The state is lost until another participant restores it, or the model has diverged.
 			if (hasCode(error, "model.missing_state") || hasCode(error, "learning.not_finite")) return undefined;
 			throw error;
 		});
@@ -220,7 +229,7 @@ export class Models implements ModelService {
 		return signature === undefined ? {} : { signature };
 	}
 
-	/** A job's one common network, by the hash on its card. */
+	/** Finds a job's single global network by the hash on its card. */
 	async #trainedAs(hash: string): Promise<TrainedModel | undefined> {
 		const found = (await this.#store.models.list()).find((model) => factsOf(model).canonicalHash === hash);
 		if (found === undefined) return undefined;

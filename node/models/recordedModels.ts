@@ -21,34 +21,34 @@ import {
 	recordedFacts,
 } from "./records.ts";
 
-/** A certified round, as the daemon reports it once the round's state is among the blobs. */
+/** A certified round, which the daemon reports once its state is in the blob store. */
 export interface FinishedRound {
 	readonly jobId: string;
 	/** The job's name. */
 	readonly name: string;
 	readonly spec: ModelSpec;
-	/** Number of the round as its certified result counts it: the first one is 0. */
+	/** The round number, counted from 0 as in its certified result. */
 	readonly round: number;
-	/** Hex SHA-256 of the encoded common state, under which the blobs hold it. */
+	/** The hex SHA-256 of the encoded global state, which is its key in the blob store. */
 	readonly stateHash: string;
 	/** Hex hash of the certified result. */
 	readonly resultHash: string;
-	/** Evaluation of the model that the round started from; empty when it was not a round to evaluate. */
+	/** The evaluation of the model that the round started from. Empty if the round was not evaluated. */
 	readonly metrics: RoundMetrics;
 	/** The federation's name. */
 	readonly federation: string;
-	/** How many sites the job has. */
+	/** The number of participants in the job. */
 	readonly participants: number;
-	/** What computed, as `Trainer.backend` says. */
+	/** The compute backend, from `Trainer.backend`. */
 	readonly backend: string;
-	/** Spent by the job at this organization so far; left out without privacy. */
+	/** The epsilon that the job has spent at this organization. Absent without differential privacy. */
 	readonly epsilonSpent?: number;
 	readonly delta?: number;
 }
 
 export interface RecordedModelsOptions {
 	readonly store: Pick<Store, "models" | "blobs" | "collection">;
-	/** The state with this hash (hex) that a job still has in memory. */
+	/** Returns the state with this hex hash, if a job still has it in memory. */
 	readonly held?: (hash: string) => Uint8Array | undefined;
 	readonly nowMs?: () => number;
 }
@@ -60,7 +60,7 @@ export interface LoadedModel {
 	readonly model: JobModel;
 }
 
-/** Fewest characters of a job's id that stand for it, as in the RPC's own parameters. */
+/** The minimum length of a job id prefix, as in RPC parameters. */
 const SHORTEST_PREFIX = 4;
 
 export class RecordedModels {
@@ -84,10 +84,10 @@ export class RecordedModels {
 	}
 
 	/**
-	 * Makes the state of a certified round the job's current model, or adds the final evaluation to it. Reporting a round again,
-	 * or an earlier one, as a restarted node may, changes nothing.
-	 * @throws AlthingError `model.missing_state` when the blobs do not hold the state,
-	 *   `model.conflicting_round` when the same round was recorded with another state, `training.bad_state`
+	 * Makes a certified round's state the job's current model, or adds the final evaluation to it. Recording
+	 * the same or an earlier round again, as a restarted node may, has no effect.
+	 * @throws AlthingError `model.missing_state` if the state is not in the blob store;
+	 *   `model.conflicting_round` if the round was recorded with a different state; `training.bad_state`
 	 */
 	async record(finished: FinishedRound): Promise<void> {
 		const { jobId, spec, stateHash } = finished;
@@ -121,7 +121,7 @@ export class RecordedModels {
 			previousState: before?.parametersHash,
 		});
 		await this.#recordJob(finished);
-		// The state before the last one is deleted before the record that names it goes, so that a crash leaves no orphan.
+		// Release the oldest state before replacing the record that names it, so that a crash leaves no orphan.
 		await this.#store.blobs.hold(holderOf(jobId), statesIn({ parametersHash: stateHash, metrics: facts }));
 		await this.#store.models.put(jobId, {
 			id: `${jobId.slice(0, 12)}-r${rounds}`,
@@ -141,7 +141,10 @@ export class RecordedModels {
 		await this.#store.models.put(model.jobId, { ...model, metrics });
 	}
 
-	/** Jobs without noise that begin alike have the same states: what one of them is done with may be another's model. */
+	/**
+	 * Pins the states of all recorded models. Noise-free jobs can reach identical states, so one job's obsolete
+	 * state may be another's model.
+	 */
 	async #holdRecorded(): Promise<void> {
 		for (const model of await this.#store.models.list())
 			await this.#store.blobs.hold(holderOf(model.jobId), statesIn(model));
@@ -171,7 +174,7 @@ export class RecordedModels {
 		throw new AlthingError("model.not_found", `${why}.`, { model: name });
 	}
 
-	/** @param jobId whole */
+	/** @param jobId the full id, not a prefix */
 	async ofJob(jobId: string): Promise<LoadedModel | undefined> {
 		const record = await this.#store.models.get(jobId);
 		return record && (await this.load(record));
@@ -192,13 +195,13 @@ export class RecordedModels {
 		return { record, job, spec, model: this.#modelOf({ jobId: record.jobId, spec, state }) };
 	}
 
-	/** A state that was just written is not read back while its job has it. @returns bytes of the caller's own */
+	/** Returns a copy of a newly written state, from memory if the job still has it. */
 	async #newState(hash: string): Promise<Uint8Array> {
 		const held = (await this.#store.blobs.has(hash)) ? this.#held(hash) : undefined;
 		return held === undefined ? await this.#state(hash) : new Uint8Array(held);
 	}
 
-	/** @returns bytes of the caller's own */
+	/** Returns the state in a buffer that the caller owns. */
 	async #state(hash: string): Promise<Uint8Array> {
 		const { blobs } = this.#store;
 		const state = await blobs.get(hash);
@@ -216,14 +219,14 @@ export class RecordedModels {
 	}
 }
 
-/** Whether others took part in its job, all have the same model, and the last round is over. */
+/** Whether the job is finished, had several participants, and left them all with the same model. */
 export function isReleased({ record, spec, model }: LoadedModel): boolean {
 	return record.round >= spec.training.rounds && model.isCommon && factsOf(record).participants > 1;
 }
 
 /**
- * The evaluation to record with a model. A point of the learning curve is of the model before it, so only the final
- * evaluation counts. A job that an older version started has none, and keeps its latest point.
+ * Returns the evaluation to store with a model. A learning curve point measures the preceding model, so only
+ * the final evaluation counts. Jobs started by older versions have none, and keep their latest point.
  */
 function evaluationAfter({ spec, round, metrics }: FinishedRound, known: ModelFacts | undefined) {
 	const { training } = spec;
@@ -236,7 +239,7 @@ function holderOf(jobId: string): string {
 	return `model of ${jobId}`;
 }
 
-/** That a job's record names. */
+/** Returns the hashes of the states that a job's record refers to. */
 function statesIn(model: Pick<Model, "parametersHash" | "metrics">): string[] {
 	const { previousState } = factsOf(model);
 	return [model.parametersHash, ...(previousState === undefined ? [] : [previousState])];

@@ -11,7 +11,7 @@ const count = z.int().nonnegative();
 const metric = z.number().nonnegative().optional();
 const share = z.number().min(0).max(1).optional();
 
-/** An evaluation as `RoundMetrics` has it, and how many rounds had made the model that it measured. */
+/** The fields of `RoundMetrics`, plus the number of rounds that produced the evaluated model. */
 export const evaluationFactsSchema = z.object({
 	loss: metric,
 	lossLow: metric,
@@ -28,7 +28,7 @@ export const evaluationFactsSchema = z.object({
 	evaluatedRounds: count.optional(),
 });
 
-/** What the model record's `metrics` hold: everything that changes from round to round. */
+/** The contents of a model record's `metrics`: everything that changes between rounds. */
 const modelFactsSchema = z.strictObject({
 	...evaluationFactsSchema.shape,
 	epsilonSpent: z.number().nonnegative().optional(),
@@ -43,7 +43,7 @@ const modelFactsSchema = z.strictObject({
 	previousState: hash.optional(),
 });
 
-/** What stays the same for a job, kept once. */
+/** The facts that stay constant for a job, stored once. */
 export const modelJobSchema = z.strictObject({
 	jobId: z.string(),
 	name: z.string(),
@@ -63,8 +63,8 @@ export function factsOf({ metrics }: Pick<Model, "metrics">): ModelFacts {
 export type ModelMetrics = HeldOutMetrics & { readonly evaluatedRounds?: number };
 
 /**
- * The metrics that the RPC returns for a model. Older versions stored those of the untrained model too, which are left out,
- * and a loss of 0 where noise had taken it below that, which is marked.
+ * Returns the metrics that the RPC shows for a model. Older versions also stored the untrained model's
+ * metrics, which are omitted, and clamped a noisy negative loss to 0, which is flagged.
  */
 export function shownMetrics({ evaluatedRounds, ...facts }: ModelFacts): ModelMetrics {
 	if (evaluatedRounds === undefined || evaluatedRounds === 0) return {};
@@ -72,7 +72,7 @@ export function shownMetrics({ evaluatedRounds, ...facts }: ModelFacts): ModelMe
 	return { ...evaluationView(facts), ...(isClamped && { lossTooNoisy: true }), evaluatedRounds };
 }
 
-/** Facts as the store takes them: without keys that have no value. */
+/** Prepares facts for the store by dropping undefined values. */
 export function recordedFacts(
 	facts: { [K in keyof ModelFacts]: ModelFacts[K] | undefined },
 ): Model["metrics"] {

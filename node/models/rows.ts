@@ -9,7 +9,10 @@ import type { PredictedRow, Predictions } from "../api/jobs/models.ts";
 
 export type Cell = string | number | boolean | null;
 
-/** Rows x inputs, row-major, as the training records were brought into shape. Takes and throws as {@link codesOf}. */
+/**
+ * Encodes rows as a row-major [rows, inputs] matrix, in the same way as the training records. Input and
+ * errors are as for {@link codesOf}.
+ */
 export function featuresOf(
 	rows: readonly PredictedRow[],
 	description: DatasetSchema,
@@ -23,10 +26,11 @@ export function featuresOf(
 }
 
 /**
- * Rows x columns, row-major: the codes of data/features/featureEncoder.ts, of rows that could have been trained on.
- * @param rows cells in the order of the description's columns, or by their names; null or an empty text for a missing one
- * @param rowsBefore rows of the same file that came before these
- * @throws AlthingError `model.bad_input` naming row and column, both counted from 1
+ * Validates rows and returns their codes (data/features/featureEncoder.ts) as a row-major [rows, columns]
+ * matrix.
+ * @param rows cells in schema order, or keyed by column name; null or an empty string is a missing value
+ * @param rowsBefore the number of earlier rows in the same file
+ * @throws AlthingError `model.bad_input`, with the row and column counted from 1
  */
 export function codesOf(
 	rows: readonly PredictedRow[],
@@ -63,10 +67,10 @@ export function codesOf(
 	return codes;
 }
 
-/** What a code stands for, as the RPC takes it. */
+/** Converts a code back to a cell in the RPC's format. */
 export function cellOf(column: FeatureColumn, code: number): Cell {
 	if (Number.isNaN(code)) return null;
-	// A text that means nothing in its column: no value of it either.
+	// The original text was invalid for its column, so return text that is invalid too.
 	if (!Number.isFinite(code)) return "(unreadable)";
 	switch (column.kind) {
 		case "number":
@@ -94,7 +98,7 @@ function cellsByName(
 	);
 }
 
-/** Reads a cell as a file's cell is read where no format is known; undefined for one that means nothing in its column. */
+/** Returns a parser that reads a cell as in an untyped file, and yields undefined for an invalid one. */
 function codeReader(column: FeatureColumn): (cell: Cell) => number | undefined {
 	const read = codeOf(column);
 	return (cell) => {
@@ -132,7 +136,10 @@ function badCell(
 	);
 }
 
-/** As {@link namedPredictions}, of a network: its regression answers on the scale that labels were trained in. */
+/**
+ * Like {@link namedPredictions}, but first converts a network's regression outputs from the training scale to
+ * the label's unit.
+ */
 export function predictionsOf(outputs: Float32Array, rows: number, description: DatasetSchema): Predictions {
 	const { factor, offset } = unitOf(description) ?? { factor: 1, offset: 0 };
 	const inUnit = Float64Array.from(outputs, (value) => factor * value + offset);
@@ -140,10 +147,9 @@ export function predictionsOf(outputs: Float32Array, rows: number, description: 
 }
 
 /**
- * The answer for people: a probability for each class and the likeliest class, or the value
- * in the label's own unit.
- * @param outputs rows x output units: probabilities, or values in the label's unit
- * @throws AlthingError `model.not_finite` for a model that diverged
+ * Formats outputs as class probabilities with the most likely class, or as values in the label's unit.
+ * @param outputs [rows, output units]: probabilities, or values in the label's unit
+ * @throws AlthingError `model.not_finite` if the model has diverged
  */
 export function namedPredictions(
 	outputs: Float64Array,
@@ -165,7 +171,7 @@ export function namedPredictions(
 	const classes = label.kind === "class" ? label.classes : [];
 	const probabilities = perRow.map((values) => {
 		const [one = 0] = values;
-		// A binary model says only how likely class 1 is.
+		// A binary model outputs only the probability of class 1.
 		return width === 1 ? [1 - one, one] : values;
 	});
 	const likeliest = (values: readonly number[]) => classes[values.indexOf(Math.max(...values))] ?? "";

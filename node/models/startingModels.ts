@@ -17,11 +17,11 @@ const keptSchema = z.strictObject({ hash: z.string(), blob: z.string() });
 
 export interface StartingModelsOptions {
 	readonly store: Pick<Store, "blobs" | "collection">;
-	/** The common model of a job that was trained here, by its hash. */
+	/** Looks up the global model of a local job by hash. */
 	readonly trained: (hash: string) => Promise<TrainedModel | undefined>;
-	/** Parameters that an attached trainer's process came with, by their hash. */
+	/** Looks up an attached trainer's initial parameters by hash. */
 	readonly attached?: (hash: string) => Float32Array | undefined;
-	/** Parameters that another member takes at once. */
+	/** The maximum size of parameters that other members accept in one transfer. */
 	readonly largestBytes: number;
 }
 
@@ -50,8 +50,7 @@ export class StartingModels {
 	}
 
 	/**
-	 * The parameters that a job starts from, if they are here; kept from now on, wherever they were.
-	 * @returns a copy of the caller's own
+	 * Returns a copy of a job's starting parameters if this node has them, and stores them permanently.
 	 * @throws AlthingError `job.other_starting_model`
 	 */
 	async find(start: StartingModel): Promise<Float32Array | undefined> {
@@ -71,8 +70,8 @@ export class StartingModels {
 	}
 
 	/**
-	 * Checks and keeps parameters, whoever sent them.
-	 * @returns them, in the memory of the bytes
+	 * Verifies and stores parameters from any source.
+	 * @returns the parameters, as a view of `bytes`
 	 * @throws AlthingError `job.other_starting_model`
 	 */
 	async take(start: StartingModel, bytes: Uint8Array): Promise<Float32Array> {
@@ -81,7 +80,7 @@ export class StartingModels {
 		return parameters;
 	}
 
-	/** The bytes go first: a record never names what is not there. */
+	/** Stores the blob first, so that a record never refers to missing data. */
 	async #keep(hash: string, parameters: Float32Array): Promise<void> {
 		const blob = await this.#options.store.blobs.put(float32AsBytes(parameters));
 		if ((await this.#kept.get(hash))?.blob !== blob) await this.#kept.put(hash, { hash, blob });

@@ -17,14 +17,14 @@ import { capsuleSchema } from "../../protocols/threshold/requests/index.ts";
 const MAGIC = new TextEncoder().encode("althing sealed 1\n");
 const MAX_HEADING_BYTES = 64 * 1024;
 
-/** Fit for any file system, and leading nowhere. */
+/** A file name that is portable and cannot escape its folder. */
 export const fileName = z
 	.string()
 	.regex(/^[\p{L}\p{N}_][\p{L}\p{N}._ ()+-]{0,127}$/u, "must be a plain file name of at most 128 characters");
 
 const descriptionSchema = z.strictObject({
 	format: z.literal("althing/sealed-files/1"),
-	/** Id and public key that it was sealed to, hex. */
+	/** The id and public key of the recipient federation, in hex. */
 	federationId: z.string().regex(/^[0-9a-f]{64}$/),
 	key: z.string().regex(/^[0-9a-f]{64}$/),
 	files: z
@@ -32,7 +32,7 @@ const descriptionSchema = z.strictObject({
 		.min(1)
 		.max(64),
 	sealedAt: z.iso.datetime(),
-	/** For those who decide whether it is opened. */
+	/** A note for the operators who approve the decryption. */
 	note: z.string().max(500).optional(),
 });
 
@@ -41,19 +41,22 @@ const headingSchema = z.strictObject({
 	capsule: capsuleSchema,
 });
 
-/** What everybody can read of a sealed file; nobody can change it without making the file useless. */
+/** The public metadata of an encrypted file. Any change to it makes the file undecryptable. */
 export type SealedDescription = z.infer<typeof descriptionSchema>;
 
 export interface SealedHeading {
 	readonly description: SealedDescription;
-	/** As it was sealed. */
+	/** The exact description bytes that the capsule is bound to. */
 	readonly described: Uint8Array;
 	readonly capsule: Capsule;
 	/** Where the encrypted chunks begin. */
 	readonly lengthBytes: number;
 }
 
-/** @throws AlthingError `seal.unreadable` for bytes that describe nothing sealed */
+/**
+ * Parses an encrypted file's description.
+ * @throws AlthingError `seal.unreadable` if it is malformed
+ */
 export function readDescription(described: Uint8Array): SealedDescription {
 	try {
 		return descriptionSchema.parse(decodeCanonical(described, MAX_HEADING_BYTES));
@@ -62,7 +65,10 @@ export function readDescription(described: Uint8Array): SealedDescription {
 	}
 }
 
-/** The bytes of a sealed file. @param content of all files, in the description's order */
+/**
+ * Encrypts files and yields the output bytes.
+ * @param content the concatenated files, in the description's order
+ */
 export async function* sealFiles(
 	description: SealedDescription,
 	publicKey: Uint8Array,
@@ -79,9 +85,9 @@ export async function* sealFiles(
 }
 
 /**
- * Reads what is in clear.
- * @param beginning of the file: {@link HEADING_BYTES} of it, or all if it has fewer
- * @throws AlthingError `seal.not_sealed` for other files, `seal.unreadable` for damaged ones
+ * Parses and verifies the plaintext header.
+ * @param beginning the first {@link HEADING_BYTES} of the file, or all of a shorter file
+ * @throws AlthingError `seal.not_sealed` for another file type, `seal.unreadable` for a damaged file
  */
 export function readHeading(beginning: Uint8Array): SealedHeading {
 	if (!equalBytes(beginning.subarray(0, MAGIC.length), MAGIC)) {
@@ -109,13 +115,14 @@ export function readHeading(beginning: Uint8Array): SealedHeading {
 	return { description, described: heading.description, capsule: heading.capsule, lengthBytes: at + length };
 }
 
-/** No heading is longer. */
+/** The maximum size of a header. */
 export const HEADING_BYTES = MAGIC.length + 4 + MAX_HEADING_BYTES;
 
 /**
- * The files of a sealed one, piece by piece.
- * @param chunks the file's bytes behind its heading
- * @throws AlthingError `crypto.not_authentic` when it was changed or cut off: discard what came before
+ * Decrypts the files, piece by piece.
+ * @param chunks the bytes after the header
+ * @throws AlthingError `crypto.not_authentic` if the data was modified or truncated; discard all earlier
+ *   output
  */
 export async function* openFiles(
 	{ files }: Pick<SealedDescription, "files">,

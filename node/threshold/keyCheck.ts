@@ -8,7 +8,7 @@ type Check = DoctorReport["checks"][number];
 
 const name = "key";
 
-/** @param status undefined for a node that is in no federation */
+/** @param status undefined if the node is not in a federation */
 export function keyChecks(status: KeyStatus | undefined): Check[] {
 	if (status === undefined) return [];
 	const { key, making, convicted } = status;
@@ -24,7 +24,7 @@ export function keyChecks(status: KeyStatus | undefined): Check[] {
 	return [...(key === null ? unmade(making) : [standing(key)]), ...pending(status), ...guilty];
 }
 
-/** Findings that wait for people: an overdue renewal, repairs to approve, a refused epoch. */
+/** Returns the findings that need an operator: an overdue renewal, pending repairs, or a rejected epoch. */
 function pending({ renewal, repairs, conflict }: KeyStatus): Check[] {
 	const checks = repairs.map(
 		({ organization }): Check => ({
@@ -53,7 +53,7 @@ function pending({ renewal, repairs, conflict }: KeyStatus): Check[] {
 	return checks;
 }
 
-/** Too few members for a key are no trouble of its own. */
+/** A federation that is still too small for a key gets no warning. */
 function unmade(making: KeyStatus["making"]): Check[] {
 	if (making === null) return [];
 	const remedy = "the key is generated once enough members are connected, including the earliest members";

@@ -30,14 +30,14 @@ import type { Journal } from "../store/journal.ts";
 import { ShareFile } from "./shareFile.ts";
 
 const CHANNEL = "keys";
-/** Journal kind of what was promised. */
+/** The journal record kind for write-ahead records. */
 const PROMISES = "threshold-key";
 
 export interface KeyringOptions {
 	readonly self: SigningKey;
 	readonly network: Libp2pNetwork;
 	readonly chain: CharterChain;
-	/** Where the secrets lie. */
+	/** The directory that stores the secrets. */
 	readonly directory: string;
 	readonly storeKey: Uint8Array;
 	readonly journal: Pick<Journal, "append">;
@@ -57,9 +57,9 @@ export class Keyring {
 	readonly #machine: ThresholdKeys;
 	readonly #driver: Driver;
 	readonly #unsubscribe: (() => void)[];
-	/** What a step writes down is written in this order: a vote comes after the shares that it speaks for. */
+	/** Serializes writes, so that a vote is persisted after the shares it acknowledges. */
 	#writing: Promise<unknown> = Promise.resolve();
-	/** The key as the audit log knows it. */
+	/** The key as last recorded in the audit log. */
 	#entered: CurrentKey | undefined;
 
 	private constructor(options: KeyringOptions, file: ShareFile, secrets: Uint8Array | undefined) {
@@ -122,7 +122,10 @@ export class Keyring {
 		return keyring;
 	}
 
-	/** The federation's key, with this node's share of it where it has one. Another one after every `keys.epoch` event. */
+	/**
+	 * Returns the federation's key, with this node's share if it has one. The result changes with each
+	 * `keys.epoch` event.
+	 */
 	current(): CurrentKey | undefined {
 		return this.#machine.current;
 	}
@@ -154,7 +157,7 @@ export class Keyring {
 		return this.#command(() => {
 			const effects = this.#machine.approveRepair(peer);
 			const facts = { step: "approved", peer, epoch: this.current()?.keyset.epoch ?? 0 } as const;
-			// Before the step's own record, and so before any piece of a share leaves.
+			// The audit entry precedes the step's own record, and therefore any outgoing piece of a share.
 			this.#write(() => this.#options.audit.append({ type: "key.repair", actor, facts }));
 			return effects;
 		});
@@ -165,14 +168,17 @@ export class Keyring {
 		await this.#driver.stop();
 	}
 
-	/** For a node that has left: the others pass the key on without it. */
+	/** Erases the secrets of a node that has left. The other members reshare the key without it. */
 	async erase(): Promise<void> {
 		await this.stop();
 		await this.#options.audit.append({ type: "key.changed", facts: { change: "destroyed" } });
 		await this.#file.erase();
 	}
 
-	/** Steps the machine and waits for its records. A command that it refuses is the caller's error, not the node's end. */
+	/**
+	 * Steps the machine and waits for its records. A rejected command is thrown to the caller, and does not
+	 * stop the node.
+	 */
 	async #command(input: (nowMs: number) => ReturnType<ThresholdKeys["refresh"]>): Promise<void> {
 		let refused: unknown = new AlthingError(
 			"rpc.stopping",
@@ -190,7 +196,7 @@ export class Keyring {
 		});
 		if (refused !== undefined) throw refused;
 		await this.#driver.idle();
-		// The driver reports a failed write to the node alone.
+		// The driver reports a failed write only to the node, so await it here too.
 		await this.#writing;
 	}
 
@@ -209,13 +215,17 @@ export class Keyring {
 
 	#write(write: () => Promise<unknown>): Promise<void> {
 		const written = this.#writing.then(write).then(() => undefined);
-		// What follows a write that failed is not written either: a vote would speak for shares that are not there.
+		// A failed write blocks all later ones. Otherwise, a vote could acknowledge shares that were never
+		// stored.
 		this.#writing = written;
 		written.catch(() => undefined);
 		return written;
 	}
 
-	/** Before the records that make the change last, so that no crash keeps it out of the log. */
+	/**
+	 * Writes the audit entry before the records that commit the change, so that a crash cannot keep it out of
+	 * the log.
+	 */
 	async #enterChange(): Promise<void> {
 		const { current } = this.#machine;
 		const entry = current && keyChanged(this.#entered, current);

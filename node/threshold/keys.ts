@@ -20,22 +20,25 @@ export type KeysOptions = Omit<KeyringOptions, "network" | "chain">;
 export class Keys implements KeyService {
 	readonly #options: KeysOptions;
 	readonly #federation: () => Federation | undefined;
-	/** Of which this node is a member; known here before it is open for everybody else. */
+	/** The federation that this node has joined. It is set before the rest of the node can see it. */
 	#joined: Pick<Federation, "chain"> | undefined;
 	#keyring: Keyring | undefined;
 
-	/** @param federation of this node, once it is open */
+	/** @param federation returns this node's federation, once it is open */
 	constructor(options: KeysOptions, federation: () => Federation | undefined) {
 		this.#options = options;
 		this.#federation = federation;
 	}
 
-	/** The key, with this node's share where it has one; undefined as long as there is none. `keys.epoch` events tell of others. */
+	/**
+	 * Returns the key with this node's share, if any, or undefined if there is no key yet. `keys.epoch` events
+	 * announce changes.
+	 */
 	current(): CurrentKey | undefined {
 		return this.#keyring?.current();
 	}
 
-	/** This node is a member now. */
+	/** Starts the keyring when this node becomes a member. */
 	async open(network: KeyringOptions["network"], federation: Pick<Federation, "chain">): Promise<void> {
 		const { chain } = federation;
 		if (chain === undefined) return;
@@ -55,14 +58,14 @@ export class Keys implements KeyService {
 		this.#keyring = undefined;
 	}
 
-	/** This node is no member any more: the others pass the key on without it. */
+	/** Erases this node's share when it leaves the federation. */
 	async leave(): Promise<void> {
 		const keyring = this.#keyring;
 		this.#keyring = undefined;
 		await keyring?.erase();
 	}
 
-	/** Undefined for a node that is no member of a federation. */
+	/** Undefined if this node is not a member of a federation. */
 	get status(): KeyStatus | undefined {
 		return this.#keyring && this.#status(this.#keyring);
 	}

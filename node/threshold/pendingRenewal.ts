@@ -6,7 +6,10 @@ import type { KeyStatus } from "../api/federation/thresholdKey.ts";
 type Renewal = NonNullable<KeyStatus["renewal"]>;
 
 const MINUTE_MS = 60_000;
-/** A renewal takes seconds. A scheduled one has no urgency, and may wait for members that are off overnight. */
+/**
+ * How long a renewal may be pending before it is overdue. A scheduled one is not urgent, and may wait for
+ * members that are offline overnight.
+ */
 const GRACE_MS: Readonly<Record<Renewal["reason"], number>> = {
 	former_member: 5 * MINUTE_MS,
 	new_key: 5 * MINUTE_MS,
@@ -37,7 +40,7 @@ export function pendingRenewal(
 	return pending.find(({ overdue }) => overdue) ?? pending[0] ?? null;
 }
 
-/** The date of the first charter version without a holder that is still no member. */
+/** Returns the time of the first charter version that dropped a holder that has not rejoined. */
 function departureMs(
 	{ holders, charterVersion }: NonNullable<KeyView["latest"]>["keyset"],
 	chain: Pick<CharterChain, "head" | "at">,

@@ -40,9 +40,9 @@ export class ShareFile {
 	}
 
 	/**
-	 * Opens the files in a directory, or makes it.
-	 * @param storeKey the store's master key: what is kept here is sealed under one derived from it
-	 * @returns with `content` undefined when there is none yet, and `isDamaged` when what is there cannot be read
+	 * Opens the share files, creating their directory if needed.
+	 * @param storeKey the store's master key, from which the encryption key is derived
+	 * @returns `content`, which is undefined if there is none, and `isDamaged` if the files cannot be read
 	 */
 	static async open(
 		directory: string,
@@ -63,7 +63,7 @@ export class ShareFile {
 		return { file, content: newest?.content, isDamaged: newest === undefined && read.includes("damaged") };
 	}
 
-	/** Replaces the content; when this resolves, the new one is on the disk and the old one is overwritten. */
+	/** Replaces the content. Resolves once the new content is synced and the old content is overwritten. */
 	async write(content: Uint8Array): Promise<void> {
 		const [old, name] = this.#current?.name === NAMES[0] ? NAMES : [NAMES[1], NAMES[0]];
 		const sequence = (this.#current?.sequence ?? 0) + 1;
@@ -72,7 +72,7 @@ export class ShareFile {
 		await this.#overwrite(old, new Uint8Array(0));
 	}
 
-	/** For a node that is no holder any more. */
+	/** Overwrites and deletes both files. */
 	async erase(): Promise<void> {
 		for (const name of NAMES) {
 			await this.#overwrite(name, new Uint8Array(0));
@@ -118,7 +118,7 @@ export class ShareFile {
 		}
 	}
 
-	/** Writes from the start, and zeros over the rest of what was there. */
+	/** Writes from offset 0, and zeroes the rest of the previous content. */
 	async #overwrite(name: Name, bytes: Uint8Array): Promise<void> {
 		const path = join(this.#directory, name);
 		let file: FileHandle;

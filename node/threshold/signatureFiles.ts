@@ -10,7 +10,7 @@ import type { ModelArtifact } from "../api/jobs/models.ts";
 /** DER header of an Ed25519 public key (RFC 8410). */
 const SPKI_PREFIX = fromHex("302a300506032b6570032100");
 
-/** The statement, its 64 bytes of signature, and the federation's key. */
+/** Returns the statement, its 64-byte signature, and the federation's public key as files. */
 export function signatureFiles({ statement, signature, publicKey }: FederationSignature): ModelArtifact[] {
 	const spki = Buffer.concat([SPKI_PREFIX, fromHex(publicKey)]);
 	const pem = createPublicKey({ key: spki, format: "der", type: "spki" }).export({

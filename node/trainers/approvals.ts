@@ -13,17 +13,17 @@ import type { Logger } from "../logging/logger.ts";
 import type { Collection, Store } from "../store/index.ts";
 import { hashCode, removeCompiled } from "./codeFolder.ts";
 
-/** In the data directory: tokens, and what processes print that the node starts. */
+/** The folder in the data directory for tokens and the logs of managed processes. */
 export const TRAINERS_FOLDER = "trainers";
 const TOKEN = /^[0-9a-f]{64}$/;
 
 const approvedSchema = z.strictObject({
 	name: z.string(),
 	folder: z.string(),
-	/** Of the folder when a person added it. */
+	/** The folder's hash at the time of approval. */
 	code: z.string(),
 	addedAt: z.string(),
-	/** How the node starts the process by itself; absent where people do. */
+	/** The command with which the node starts the process. Absent if it is started manually. */
 	start: z.strictObject({ command: z.array(z.string()).min(1), directory: z.string() }).optional(),
 });
 export type ApprovedTrainer = z.infer<typeof approvedSchema>;
@@ -72,7 +72,10 @@ export class Approvals {
 		);
 	}
 
-	/** Approves the folder's code as it is now. @throws AlthingError `trainer.exists`, `trainer.unreadable_code` */
+	/**
+	 * Approves the folder's current code.
+	 * @throws AlthingError `trainer.exists`, `trainer.unreadable_code`
+	 */
 	async add({ name, folder, start }: Pick<ApprovedTrainer, "name" | "folder" | "start">): Promise<void> {
 		if (this.#known.has(name))
 			throw new AlthingError(
@@ -113,7 +116,10 @@ export class Approvals {
 		);
 	}
 
-	/** What was read and approved is what runs. @throws AlthingError `trainer.not_found`, `trainer.changed` */
+	/**
+	 * Checks that the folder still contains the approved code.
+	 * @throws AlthingError `trainer.not_found`, `trainer.changed`
+	 */
 	async requireSameCode(name: string): Promise<void> {
 		const { folder, code } = this.require(name);
 		if ((await hashCode(folder)) === code) return;
@@ -126,7 +132,7 @@ export class Approvals {
 		this.#tokens.set(trainer.name, sha256(Buffer.from(token)));
 	}
 
-	/** A lost one is replaced: processes read it when they attach. */
+	/** Reads a trainer's token, and replaces a lost one. Processes read the file when they attach. */
 	async #tokenOf(name: string): Promise<string> {
 		const token = await readFile(this.#tokenPath(name), "utf8").catch((error: NodeJS.ErrnoException) => {
 			if (error.code === "ENOENT") return "";

@@ -18,38 +18,38 @@ import { type HeldSplit, heldSplitOf } from "./heldRecords.ts";
 import type { Answering } from "./jobQuestions.ts";
 import { JobThread } from "./jobThread.ts";
 
-/** Rounds in a row in which the process fails, before a person has to look. */
+/** The number of consecutive failed rounds after which an operator must intervene. */
 const MAX_FAILURES = 3;
-/** For a process that has failed to print why. */
+/** How long a failed process gets to print its error. */
 const LAST_WORDS_MS = 10_000;
 
-/** How a trainer's records are counted and told apart. */
+/** The counts and fingerprints of a trainer's records. */
 export interface HeldSurvey {
 	readonly trainingRows: number;
 	readonly heldOutRows: number;
-	/** The same for the same records in the same order. */
+	/** A hash of the records and their order. */
 	readonly content: string;
 	/** SHA-256 of each record, 8 words each. */
 	readonly digests: Uint32Array;
 }
 
-/** A data set whose records a trainer holds. */
+/** A dataset whose records a trainer holds. */
 export interface HeldDataset {
 	readonly name: string;
-	/** Site's secret 32-byte key. */
+	/** The organization's secret 32-byte key. */
 	readonly splitKey: Uint8Array;
 	readonly split?: string | undefined;
-	/** Of its records when it was registered. */
+	/** The hash of its records at registration. */
 	readonly content?: string | undefined;
 }
 
 export interface AttachedJobsOptions {
 	readonly log: Pick<Logger, "warn">;
-	/** Of a job's thread. */
+	/** The memory limit of a job's thread. */
 	readonly maximumMemoryMiB: number;
 }
 
-/** Why a job cannot be trained by organizations' own trainers, if it cannot. */
+/** Returns the reason why a job cannot use attached trainers, if there is one. */
 export function refusalOfTrainer({
 	spec: { robustness },
 	plan,
@@ -69,13 +69,13 @@ export class AttachedJobs {
 	readonly #attachments: Attachments;
 	readonly #options: AttachedJobsOptions;
 	readonly #threads = new Map<string, JobThread>();
-	/** For the next job, whose first round would be late otherwise. */
+	/** A thread started in advance, so that the next job's first round is not late. */
 	#spare: JobThread | undefined;
-	/** By job: gives its process the model of this organization, which is not ready yet. */
+	/** By job: delivers the personal model to the process once it is ready. */
 	readonly #models = new Map<string, () => void>();
-	/** Jobs for which they were found to clip each record by itself: another one may clip in another way. */
+	/** The jobs for which each attachment passed the clipping test. Another job may clip differently. */
 	readonly #checked = new WeakMap<Attached, Set<string>>();
-	/** By job: in how many of its latest rounds in a row the process has failed. */
+	/** By job: the number of consecutive rounds in which the process failed. */
 	readonly #failures = new Map<string, number>();
 	/** Jobs for which the log already says that some records fail. */
 	readonly #withFailedRecords = new Set<string>();
@@ -86,7 +86,7 @@ export class AttachedJobs {
 		this.#options = options;
 	}
 
-	/** A process has attached: a job will want a thread. */
+	/** Starts a spare thread when a process attaches. */
 	prepare(): void {
 		if (this.#spare !== undefined) return;
 		const spare = new JobThread(this.#options.maximumMemoryMiB);
@@ -95,7 +95,10 @@ export class AttachedJobs {
 		spare.start().catch(() => {});
 	}
 
-	/** Counts and deals the records of an attached trainer. @throws AlthingError `trainer.away`, `trainer.not_found` */
+	/**
+	 * Counts an attached trainer's records and splits them into training and test sets.
+	 * @throws AlthingError `trainer.away`, `trainer.not_found`
+	 */
 	async survey(name: string, split: HeldSplit): Promise<HeldSurvey> {
 		const { records } = await this.#attachments.require(name);
 		const { train, heldOut } = records.dealt(split);
@@ -107,7 +110,7 @@ export class AttachedJobs {
 		};
 	}
 
-	/** What goes under `model` in a job's file, as the attached process has it; undefined where there is none. */
+	/** Returns the job file's `model` section for the attached process, or undefined if none is attached. */
 	modelOf(name: string): Extract<ModelChoice, { kind: "trainer" }> | undefined {
 		const { code } = this.#approvals.require(name);
 		const brought = this.#attachments.brought(name);
@@ -118,7 +121,7 @@ export class AttachedJobs {
 	}
 
 	/**
-	 * A job as it is proposed: a trainer that its file only names is the one that is attached here.
+	 * Completes a job that only names a trainer, using the model of the attached process.
 	 * @throws AlthingError `trainer.not_found`, `trainer.away`, `trainer.cannot_start`
 	 */
 	async named(job: OpenJob): Promise<OpenJob> {
@@ -129,7 +132,7 @@ export class AttachedJobs {
 		return { ...job, model: this.modelOf(name) };
 	}
 
-	/** Why a job cannot be trained here, if it cannot. */
+	/** Returns the reason why this node cannot train the job, if there is one. */
 	refusal(
 		name: string,
 		{ spec, plan }: { readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan },
@@ -152,8 +155,8 @@ export class AttachedJobs {
 	}
 
 	/**
-	 * A round of a job begins: waits for the process, and for nothing that was asked for an earlier round.
-	 * @param onAway told when there is no process that could begin now
+	 * Starts a round: cancels the requests of earlier rounds, and waits for the process.
+	 * @param onAway called if no process is available yet
 	 * @throws AlthingError `trainer.away`, `trainer.cannot_start`, `trainer.not_found`; `trainer.keeps_failing`
 	 */
 	async untilAttached(name: string, job: RoundOfJob, onAway?: () => void): Promise<void> {
@@ -163,12 +166,12 @@ export class AttachedJobs {
 	}
 
 	/**
-	 * Carries out what a training does with the site's records.
-	 * @param task its name among the technique's, and what it is given
-	 * @param transfer buffers of the task, to be moved
+	 * Runs one local training task with the trainer.
+	 * @param task the technique's task name and its input
+	 * @param transfer the task's buffers, which are moved
 	 * @throws AlthingError `trainer.away`, `trainer.changed`, `trainer.other_layout`, `trainer.other_base`,
-	 *   `trainer.no_layers`, `data.changed` before the process is given records; `trainer.late`, `trainer.not_clipped`,
-	 *   `trainer.no_answer`
+	 *   `trainer.no_layers` or `data.changed` before the process is given records; `trainer.late`,
+	 *   `trainer.not_clipped`, `trainer.no_answer`
 	 */
 	async perform(
 		name: string,
@@ -227,8 +230,8 @@ export class AttachedJobs {
 	}
 
 	/**
-	 * Gives the process the trained model. One that is not there finds it by `althing model export`.
-	 * @param isReady false where the organization goes on training a model of its own: it is given by {@link finishOwn}
+	 * Delivers the trained model to the process. A detached process can get it with `althing model export`.
+	 * @param isReady false if a personal model is still training; {@link finishOwn} then delivers it
 	 */
 	finish(name: string, jobId: string, parameters: () => Promise<Float32Array>, isReady = true): void {
 		if (this.#approvals.get(name) === undefined) return;
@@ -247,13 +250,13 @@ export class AttachedJobs {
 			);
 	}
 
-	/** The organization's own model of a job is ready. */
+	/** Delivers a job's personal model once it is ready. */
 	finishOwn(jobId: string): void {
 		this.#models.get(jobId)?.();
 		this.#models.delete(jobId);
 	}
 
-	/** The job is over here, or pauses: ends its thread with all that it holds. */
+	/** Stops a job's thread and drops its state, when the job ends or pauses. */
 	async forget(jobId: string): Promise<void> {
 		const thread = this.#threads.get(jobId);
 		this.#threads.delete(jobId);
@@ -297,7 +300,7 @@ export class AttachedJobs {
 				? "the trainer failed, so this organization skips the round"
 				: "the trainer's answer is replaced by zeros, and the privacy budget is still charged",
 		);
-		// One that hangs, or is about to end, would be taken for running: the next round starts it again.
+		// A hung or exiting process would look alive, so stop it. The next round restarts it.
 		if (error.code === "trainer.silent") this.#attachments.stopProcess(name);
 		if (error.code === "trainer.failed") this.#attachments.stopProcess(name, LAST_WORDS_MS);
 	}
@@ -308,7 +311,10 @@ function keepsFailing(name: string): AlthingError {
 	return new AlthingError("trainer.keeps_failing", message, { trainer: name });
 }
 
-/** By its layers alone. @throws AlthingError `trainer.not_clipped` where the process says that it cannot clip records */
+/**
+ * Checks the process's own report on whether its layers support per-record clipping.
+ * @throws AlthingError `trainer.not_clipped`
+ */
 export function requireClipping({ unclipped }: Pick<Attached, "unclipped">): void {
 	if (unclipped === undefined) return;
 	const message = `the trainer's model cannot be trained with DP-SGD, because it does not support per-record clipping: ${unclipped}`;

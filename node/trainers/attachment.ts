@@ -7,27 +7,27 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { HeldRecords } from "./heldRecords.ts";
 
-/** Without a word for so long, the process counts as gone; while it works, its package speaks every ten seconds. */
+/** A process that is silent for this long counts as gone. The SDK reports progress every ten seconds. */
 const SILENCE_MS = 60_000;
-/** After a restart of the node, its process is attached again by then. */
+/** How long a process may take to reattach after the node restarts. */
 const BACK_MS = 60_000;
 
-/** What a process brings. */
+/** The facts that a process declares when it attaches. */
 export interface Attached {
-	/** Names one attachment: a later one ends it. */
+	/** Identifies one attachment. A later attachment invalidates it. */
 	readonly session: string;
 	/** Names and shapes of the trainable parameters. */
 	readonly layout: readonly (readonly [string, readonly number[]])[];
-	/** Hash of all that is not exchanged. */
+	/** The hash of the frozen parameters and buffers. */
 	readonly base: string;
 	/** That hash without non-persistent buffers, as the jobs of earlier releases state it. New jobs never do. */
 	readonly formerBase?: string | undefined;
 	readonly records: HeldRecords;
-	/** Jobs that it has worked for, maybe before the node was started again. */
+	/** The jobs that the process has worked on, possibly before the node restarted. */
 	readonly jobs?: readonly string[];
-	/** It can clip each layer by itself. */
+	/** Whether it supports per-layer clipping. */
 	readonly clipsLayers: boolean;
-	/** Why its records cannot be clipped one by one, by its layers alone: then no private job is for it. */
+	/** The reason why its layers do not support per-record clipping, which rules out record-level privacy. */
 	readonly unclipped?: string | undefined;
 }
 
@@ -36,14 +36,14 @@ export interface Question {
 	readonly message: TrainerMessage;
 }
 
-/** A question whose arrays nobody else needs. */
+/** A request that owns its arrays. */
 export interface OwnedMessage extends TrainerMessage {
-	/** Gives their memory back. */
+	/** Frees the arrays. */
 	readonly free?: () => void;
 }
 
 interface OpenQuestion extends Question {
-	/** Processes that were sent it. */
+	/** How many times the request was sent. */
 	sent: number;
 	readonly settle: PromiseWithResolvers<TrainerMessage>;
 	silence: NodeJS.Timeout;
@@ -54,16 +54,16 @@ export class Attachment {
 	#attached: Attached | undefined;
 	#open: OpenQuestion | undefined;
 	#lastId = 0;
-	/** The request that waits for a question. */
+	/** The pending long poll. */
 	#waiting: ((question: Question | undefined) => void) | undefined;
-	/** Told when a process attaches. */
+	/** Callbacks for when a process attaches. */
 	readonly #awaited = new Set<() => void>();
 	/** By job: ends the waiting of its latest round. */
 	readonly #absences = new Map<
 		string,
 		{ readonly round: number; readonly over: PromiseWithResolvers<void> }
 	>();
-	/** By job that the trainer works for: ends the questions of its latest round. */
+	/** By job: aborts the requests of its latest round. */
 	readonly #rounds = new Map<string, { readonly round: number; readonly questions: AbortController }>();
 	#turn: Promise<unknown> = Promise.resolve();
 
@@ -75,7 +75,7 @@ export class Attachment {
 		return this.#attached;
 	}
 
-	/** What a process brings that is attached, or will be before so long. */
+	/** Returns the attachment, waiting up to `waitMs` for one. */
 	async within(waitMs: number): Promise<Attached | undefined> {
 		if (this.#attached !== undefined) return this.#attached;
 		const { promise, resolve } = Promise.withResolvers<void>();
@@ -88,8 +88,8 @@ export class Attachment {
 	}
 
 	/**
-	 * What a process brings, as soon as one is attached: the others may need this organization for their round.
-	 * @throws AlthingError `trainer.away` when the job has begun another round by then, or the node stops
+	 * Waits for a process to attach, since the other participants may need this organization for the round.
+	 * @throws AlthingError `trainer.away` if the job starts another round first, or the node stops
 	 */
 	async forRound(jobId: string, round: number): Promise<Attached> {
 		const known = this.#absences.get(jobId);
@@ -106,7 +106,7 @@ export class Attachment {
 
 	attach(attached: Attached): void {
 		this.#waiting?.(undefined);
-		// A question names records by their numbers, which mean others now.
+		// The open request refers to record indices, which mean different records in this attachment.
 		if (this.#attached !== undefined && !this.#attached.records.equals(attached.records)) {
 			this.#open?.settle.reject(this.#otherRecords());
 			this.#open = undefined;
@@ -118,7 +118,7 @@ export class Attachment {
 		this.#heard();
 	}
 
-	/** The open question, or the next one; undefined when there was none for so long. */
+	/** Returns the open request or waits for the next one. Returns undefined after `waitMs`. */
 	async next(session: string, waitMs: number): Promise<Question | undefined> {
 		const question = await this.#next(session, waitMs);
 		if (question !== undefined && question === this.#open) this.#open.sent++;
@@ -139,21 +139,24 @@ export class Attachment {
 	}
 
 	/**
-	 * An answer that comes twice, or too late, counts for nothing.
-	 * @returns whether that was the last one: the process has the trained model and ends
+	 * Accepts an answer. Duplicate and late answers are ignored.
+	 * @returns whether this was the last one: the process has the trained model and will exit
 	 */
 	answer(session: string, id: number, message: TrainerMessage): boolean {
 		this.#require(session);
 		if (this.#open?.id !== id) return false;
 		const isLast = this.#open.message.facts.kind === "finished";
 		this.#open.settle.resolve(message);
-		// At once: the process asks for what is next in the same request.
+		// Clear this synchronously, because the process polls again in the same HTTP request.
 		this.#open = undefined;
 		if (isLast) this.#attached = undefined;
 		return isLast;
 	}
 
-	/** The process is at work. @returns false when nobody waits for the answer any more */
+	/**
+	 * Records a heartbeat.
+	 * @returns false if the answer is not needed anymore
+	 */
 	progress(session: string, id: number): boolean {
 		this.#require(session);
 		this.#heard();
@@ -161,9 +164,9 @@ export class Attachment {
 	}
 
 	/**
-	 * Asks, when earlier questions are answered.
-	 * @param over ends the question, whether it waits for its turn or is open
-	 * @throws AlthingError `trainer.away` when no process is attached, `trainer.silent` when it stops speaking
+	 * Sends a request after all earlier ones are answered.
+	 * @param over aborts the request, whether it is queued or open
+	 * @throws AlthingError `trainer.away` if no process is attached; `trainer.silent` if it stops responding
 	 */
 	ask(message: OwnedMessage, over?: AbortSignal): Promise<TrainerMessage> {
 		const answer = this.#turn.then(() => this.#ask(message, over));
@@ -172,9 +175,9 @@ export class Attachment {
 	}
 
 	/**
-	 * A round of a job begins: nobody waits for the answers to its earlier ones any more. A process that had to work
-	 * them off would be late for all that follow. The same round may begin twice, as after a restart: both are answered.
-	 * @returns asks as {@link ask} does; throws `trainer.late` as soon as the job is further
+	 * Starts a round and cancels the job's earlier requests, which would otherwise delay every later round. The
+	 * same round may start twice, for example after a restart, and both are served.
+	 * @returns a function like {@link ask} that throws `trainer.late` once the job has moved on
 	 */
 	beginRound(jobId: string, round: number): (message: OwnedMessage) => Promise<TrainerMessage> {
 		const latest = this.#rounds.get(jobId);
@@ -189,7 +192,7 @@ export class Attachment {
 	}
 
 	/**
-	 * A job has ended: a process that worked for it is given the trained model, also one that is only now coming back.
+	 * Delivers the trained model to a process that worked on the job, and waits briefly if it is reattaching.
 	 * @throws AlthingError as {@link ask} does
 	 */
 	async finish(jobId: string, parameters: () => Promise<Float32Array>): Promise<void> {
@@ -198,7 +201,7 @@ export class Attachment {
 		await this.ask({ facts: { kind: "finished" }, arrays: { parameters: await parameters() } });
 	}
 
-	/** The process ends with an error while it works on a question: nobody need wait for its silence. */
+	/** Fails the open request immediately when the process reports an error. */
 	failed(session: string, id: number): void {
 		this.#require(session);
 		this.#attached = undefined;
@@ -207,14 +210,14 @@ export class Attachment {
 		this.#open.settle.reject(new AlthingError("trainer.failed", message, { trainer: this.#name }));
 	}
 
-	/** Its process is gone while it waited for a question; one that works may be started again in time. */
+	/** Detaches a process that disconnected while idle. One with an open request may still restart in time. */
 	left(session: string): void {
 		if (this.#attached?.session !== session || this.#open !== undefined) return;
 		this.#waiting?.(undefined);
 		this.#attached = undefined;
 	}
 
-	/** The trainer is removed, or the node stops. */
+	/** Ends all waits when the trainer is removed or the node stops. */
 	close(): void {
 		this.#waiting?.(undefined);
 		this.#tell();
@@ -222,7 +225,7 @@ export class Attachment {
 		this.#attached = undefined;
 	}
 
-	/** Whoever waits for a process looks again. */
+	/** Wakes everything that is waiting for a process. */
 	#tell(): void {
 		for (const tell of this.#awaited) tell();
 		for (const { over } of this.#absences.values()) over.resolve();
@@ -254,7 +257,7 @@ export class Attachment {
 		over?.addEventListener("abort", end);
 		try {
 			const answer = await settle.promise;
-			// Who answers has all of it. Of two processes one may still be reading.
+			// Free the arrays only if they were sent once. A second process may still be reading them.
 			if (question.sent === 1) message.free?.();
 			return answer;
 		} finally {

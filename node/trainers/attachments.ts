@@ -23,9 +23,9 @@ import { badAttachment, HeldRecords } from "./heldRecords.ts";
 import { TrainerProcess } from "./trainerProcess.ts";
 import type { TrainerRequests } from "./trainerServer.ts";
 
-/** Of what trainer and package say to each other. */
+/** The version of the protocol between node and SDK. */
 const PROTOCOL = 1;
-/** For a process that the node starts to load its libraries and records. */
+/** How long a managed process may take to load its libraries and records. */
 const START_MS = 60_000;
 
 const hashSchema = z.string().regex(/^[0-9a-f]{64}$/);
@@ -38,11 +38,11 @@ const attachSchema = z.strictObject({
 	layout: tensorsSchema,
 	base: hashSchema,
 	formerBase: hashSchema.optional(),
-	/** That the process has worked for. */
+	/** The jobs that the process has worked on. */
 	jobs: z.array(z.string()).max(1000).default([]),
-	/** It can clip each layer by itself. */
+	/** Whether it supports per-layer clipping. */
 	layers: z.boolean().default(false),
-	/** Why records cannot be clipped one by one. */
+	/** The reason why it does not support per-record clipping. */
 	unclipped: z.string().max(2000).optional(),
 });
 
@@ -61,7 +61,7 @@ export class Attachments implements TrainerRequests {
 	readonly #onAttached: () => void;
 	readonly #attachments = new Map<string, Attachment>();
 	readonly #processes = new Map<string, TrainerProcess>();
-	/** Parameters that processes came with, until they work for a job; and their hashes. */
+	/** Each process's initial parameters, kept until it works on a job, and their hashes. */
 	readonly #parameters = new WeakMap<Attached, Float32Array>();
 	readonly #starts = new WeakMap<Attached, string>();
 
@@ -84,7 +84,10 @@ export class Attachments implements TrainerRequests {
 		return attachment;
 	}
 
-	/** A process that the node can start is started. @throws AlthingError `trainer.away`, `trainer.cannot_start` */
+	/**
+	 * Returns the attached process, starting it first if the node manages it.
+	 * @throws AlthingError `trainer.away`, `trainer.cannot_start`
+	 */
 	async require(name: string): Promise<Attached> {
 		const { start } = this.#approvals.require(name);
 		const attachment = this.of(name);
@@ -106,9 +109,11 @@ export class Attachments implements TrainerRequests {
 	}
 
 	/**
-	 * A job with others waits for a process that is away: without it there may be no round, now or later.
-	 * @param onAway told when it is waited for
-	 * @throws AlthingError as {@link require} for a job of this organization alone; `trainer.away` when the job has gone on
+	 * Returns the process for a round. A job with several participants waits for an absent one, because the
+	 * round may be unable to finish without it.
+	 * @param onAway called when the wait starts
+	 * @throws AlthingError as {@link require} does for a single-organization job; `trainer.away` once the job
+	 *   has moved on
 	 */
 	async forRound(
 		name: string,
@@ -126,10 +131,11 @@ export class Attachments implements TrainerRequests {
 	}
 
 	/**
-	 * Asks a round's questions, the first one as soon as a process is there. One that left since {@link forRound} would
-	 * otherwise take this organization out of a round that cannot end without it.
-	 * @param expected what the round was prepared for
-	 * @returns throws as {@link forRound} does, and `trainer.away` where the process came back as another
+	 * Wraps `ask` so that a round's first request waits for a process. Otherwise, one that left since
+	 * {@link forRound} would drop this organization from a round that cannot finish without it.
+	 * @param expected the attachment that the round was prepared for
+	 * @returns a function that throws as {@link forRound} does, and `trainer.away` if the records or model
+	 *   changed
 	 */
 	patient(name: string, round: RoundOfJob, expected: Attached, ask: AskOfRound): AskOfRound {
 		let back: Promise<Attached> | undefined;
@@ -150,7 +156,10 @@ export class Attachments implements TrainerRequests {
 		};
 	}
 
-	/** The next question starts its process again, if the node does that. @param graceMs see {@link TrainerProcess.stop} */
+	/**
+	 * Stops a managed process. The next request restarts it.
+	 * @param graceMs see {@link TrainerProcess.stop}
+	 */
 	stopProcess(name: string, graceMs?: number): void {
 		this.#processes.get(name)?.stop(graceMs);
 	}
@@ -167,13 +176,18 @@ export class Attachments implements TrainerRequests {
 		for (const process of this.#processes.values()) process.stop();
 	}
 
-	/** What a process brought, with the hash of its first parameters; undefined where none is attached. */
+	/**
+	 * Returns the attachment and the hash of its initial parameters, or undefined if no process is attached.
+	 */
 	brought(name: string): { readonly attached: Attached; readonly start: string } | undefined {
 		const attached = this.#attachments.get(name)?.attached;
 		return attached === undefined ? undefined : { attached, start: this.#startOf(attached) };
 	}
 
-	/** The parameters that a process came with. @throws AlthingError `trainer.busy` once it works for a job */
+	/**
+	 * Returns a process's initial parameters.
+	 * @throws AlthingError `trainer.busy` once it works on a job
+	 */
 	parametersOf(name: string, attached: Attached): Float32Array {
 		const parameters = this.#parameters.get(attached);
 		if (parameters !== undefined) return parameters;
@@ -181,14 +195,14 @@ export class Attachments implements TrainerRequests {
 		throw new AlthingError("trainer.busy", message, { name });
 	}
 
-	/** Parameters that an attached process came with, if they have this hash: a job may start from them. */
+	/** Looks up an attached process's initial parameters by hash, so that a job can start from them. */
 	startWith(hash: string): Float32Array | undefined {
 		for (const { attached } of this.#attachments.values())
 			if (attached !== undefined && this.#startOf(attached) === hash) return this.#parameters.get(attached);
 		return undefined;
 	}
 
-	/** The process works for a job, which keeps what it starts from: a large model is not to be here once more. */
+	/** Drops the initial parameters once a job has its own copy, to avoid holding a large model twice. */
 	release(attached: Attached): void {
 		this.#startOf(attached);
 		this.#parameters.delete(attached);

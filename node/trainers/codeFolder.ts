@@ -6,14 +6,14 @@ import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 
 const COMPILED = "__pycache__";
-/** Made anew by tools, and no code that anybody reads. */
+/** Folders that tools generate, and that contain no reviewed code. */
 const IGNORED = new Set([COMPILED, ".git", ".venv", "venv", ".ipynb_checkpoints"]);
 const MAX_FILES = 10_000;
 
 /**
- * SHA-256, in hex, over the folder's relative paths in order, each with the SHA-256 of its file.
- * @throws AlthingError `trainer.unreadable_code` for a folder with links, which may lead anywhere tomorrow, with too
- *   many files, or with none
+ * Returns the hex SHA-256 over the folder's sorted relative paths, each with its file's SHA-256.
+ * @throws AlthingError `trainer.unreadable_code` if the folder is empty, has too many files, or contains
+ *   links, whose targets could change
  */
 export async function hashCode(folder: string): Promise<string> {
 	const files = (await filesIn(folder, "")).sort();
@@ -24,8 +24,8 @@ export async function hashCode(folder: string): Promise<string> {
 }
 
 /**
- * Removes what Python compiled, which it makes anew: whoever wrote the folder could have put other code there, and
- * Python runs that in place of the source that people read.
+ * Removes Python bytecode caches. The folder's author could have planted bytecode that Python would run in
+ * place of the reviewed source.
  * @throws AlthingError `trainer.unreadable_code`
  */
 export async function removeCompiled(folder: string): Promise<void> {

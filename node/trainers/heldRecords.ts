@@ -14,7 +14,7 @@ import { heldOutThreshold, type SplitDataset } from "../../src/data/split/partit
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 
 const DIGEST_WORDS = 8;
-/** A record's number is a feature, and whole up to here in float32. */
+/** Record indices are passed as float32 features, which are exact up to this value. */
 const MAX_RECORDS = 2 ** 24;
 
 /**
@@ -54,12 +54,12 @@ export class HeldRecords {
 
 	/**
 	 * @param shapes for each record, a hash of what its digest leaves out, or {@link INCOMPLETE}
-	 * @throws AlthingError `trainer.bad_message` for digests that are none, or too many
+	 * @throws AlthingError `trainer.bad_message` for missing, malformed or too many digests
 	 */
 	constructor(digests: Float32Array | Uint32Array | undefined, shapes?: Float32Array | Uint32Array) {
 		if (!(digests instanceof Uint32Array) || digests.length === 0 || digests.length % DIGEST_WORDS !== 0)
 			throw badAttachment("it has no records");
-		// A copy, without the rest of the message that they came in.
+		// Copy, so that the rest of the message can be freed.
 		this.#digests = digests.slice();
 		this.count = digests.length / DIGEST_WORDS;
 		if (this.count > MAX_RECORDS) throw badAttachment(`it has more than ${MAX_RECORDS} records`);
@@ -73,7 +73,7 @@ export class HeldRecords {
 		return this.#digests;
 	}
 
-	/** The same for the same records in the same order. */
+	/** A hash of the records and their order. */
 	get content(): string {
 		const { buffer, byteOffset, byteLength } = this.#digests;
 		this.#content ??= toHex(sha256(new Uint8Array(buffer, byteOffset, byteLength)));
@@ -84,7 +84,7 @@ export class HeldRecords {
 		return this.content === content;
 	}
 
-	/** Numbers of the records in each part, as data sets of one feature. */
+	/** Returns the record indices of the training and test sets, as single-feature datasets. */
 	dealt(split: HeldSplit): SplitDataset {
 		const key = `${toHex(split.splitKey)}/${split.countsOccurrences}`;
 		if (this.#dealt?.key !== key) {
@@ -98,7 +98,7 @@ export class HeldRecords {
 		return this.#dealt.parts;
 	}
 
-	/** With correlated noise: the place of each training record in a cycle of `count` rounds. */
+	/** Returns each training record's slot in a cycle of `count` rounds, for correlated noise. */
 	slots(split: HeldSplit, count: number): Uint32Array {
 		const hashOf = this.#hashes("althing/held-participation/1", split);
 		return Uint32Array.from(this.dealt(split).train.features, (record) => hashOf(record) % count);

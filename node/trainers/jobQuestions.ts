@@ -9,7 +9,7 @@ import type { TrainerMessage } from "../../src/techniques/training/local/trainer
 import { describeError, restoreError, type TransferredError } from "../workers/messages.ts";
 import type { OwnedMessage } from "./attachment.ts";
 
-/** As {@link Questioning}, by whoever has the trainer's socket. */
+/** Like {@link Questioning}, on the thread that owns the trainer's socket. */
 export interface Answering extends Omit<Questioning, "ask"> {
 	readonly ask: (message: OwnedMessage) => Promise<TrainerMessage>;
 }
@@ -23,7 +23,7 @@ type ToJob =
 	| { readonly id: number; readonly answer: TrainerMessage }
 	| { readonly id: number; readonly error: TransferredError };
 
-/** In the job's thread. */
+/** Creates the job thread's end of the port. */
 export function questionsOver(port: MessagePort, isChecked: boolean): Questioning {
 	const open = new Map<number, PromiseWithResolvers<TrainerMessage>>();
 	let last = 0;
@@ -41,7 +41,7 @@ export function questionsOver(port: MessagePort, isChecked: boolean): Questionin
 			const answer = Promise.withResolvers<TrainerMessage>();
 			const id = ++last;
 			open.set(id, answer);
-			// The step goes on with its arrays: a copy of them is moved, without what else is in their buffers.
+			// The step still needs its arrays, so transfer compact copies.
 			const copies = Object.fromEntries(
 				Object.entries(arrays).map(([name, values]) => [name, values.slice()]),
 			);
@@ -53,7 +53,7 @@ export function questionsOver(port: MessagePort, isChecked: boolean): Questionin
 	};
 }
 
-/** In the main thread. */
+/** Serves the main thread's end of the port. */
 export function answerOver(
 	port: MessagePort,
 	{ ask, onChecked, onFailure }: Omit<Answering, "isChecked">,
@@ -78,7 +78,7 @@ export function answerOver(
 	};
 }
 
-/** Several arrays of an answer may lie in one. */
+/** Returns the distinct buffers, since several arrays may share one. */
 function buffersOf(arrays: TrainerMessage["arrays"]): ArrayBuffer[] {
 	return [...new Set(Object.values(arrays).map(({ buffer }) => buffer as ArrayBuffer))];
 }

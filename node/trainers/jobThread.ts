@@ -4,7 +4,9 @@ import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import { type Answering, answerOver } from "./jobQuestions.ts";
 import type { AttachedTask } from "./jobWorker.ts";
 
-/** The longest that a timer waits. A round of days ends by its own limits, and the silence of a process in a minute. */
+/**
+ * The maximum timer delay. Rounds have their own deadlines, and a silent process times out after a minute.
+ */
 const NO_LIMIT_MS = 2 ** 31 - 1;
 
 export class JobThread {
@@ -21,9 +23,9 @@ export class JobThread {
 	}
 
 	/**
-	 * Carries out what a training does at a site.
-	 * @param transfer buffers of the task, to be moved
-	 * @throws AlthingError as the task does; `workers.*`
+	 * Runs one local training task.
+	 * @param transfer the task's buffers, which are moved
+	 * @throws AlthingError from the task; `workers.*`
 	 */
 	async run(
 		{ isChecked, ...questioning }: Answering,

@@ -12,20 +12,20 @@ import { trainingWorkerTasks } from "../../src/techniques/training/workerTasks.t
 import { serveTasks } from "../workers/serveTasks.ts";
 import { questionsOver } from "./jobQuestions.ts";
 
-/** One of what trainings do at a site, by name. */
+/** A local training task, identified by name. */
 export interface AttachedTask {
 	readonly job: LocalJob<ResolvedJobSpec, TrainingPlan>;
 	readonly name: string;
 	readonly task: unknown;
-	/** For questions to the trainer. */
+	/** The port for requests to the trainer. */
 	readonly port: MessagePort;
-	/** It was seen to clip each record by itself. */
+	/** Whether the trainer has passed the clipping test. */
 	readonly isChecked: boolean;
 }
 
 type Perform = (job: AttachedTask["job"], task: unknown) => Promise<LocalOutcome<unknown>>;
 
-/** The job's, whose model and records stay the same. */
+/** The job's local state. Its model and records never change. */
 let site: { readonly trainer: AttachedTrainer; readonly tasks: object } | undefined;
 
 function openSite({ spec, plan, records }: AttachedTask["job"]) {
@@ -37,7 +37,7 @@ function openSite({ spec, plan, records }: AttachedTask["job"]) {
 	return { trainer, tasks: trainingWorkerTasks(new JobCache(WARM_BYTES), trainer) };
 }
 
-/** @param asked undefined for a thread that is only to be there when a job needs one */
+/** @param asked undefined to only start the thread */
 serveTasks<AttachedTask | undefined, unknown>(async (asked) => {
 	if (asked === undefined) return { result: undefined };
 	const { job, name, task, port, isChecked } = asked;

@@ -16,7 +16,7 @@ const headerSchema = z.object({ __metadata__: z.record(z.string(), z.string()).d
 	}),
 );
 
-/** In pieces, so that large arrays are not copied. */
+/** Encodes a message in pieces, so that large arrays are not copied. */
 export function packMessage({ facts, arrays }: TrainerMessage): Uint8Array[] {
 	let at = 0;
 	const tensors = Object.entries(arrays).map(([name, values]) => {
@@ -41,7 +41,7 @@ export function packMessage({ facts, arrays }: TrainerMessage): Uint8Array[] {
 }
 
 /**
- * @param body which the arrays are parts of afterwards
+ * Decodes a message. The returned arrays are views of `body`.
  * @throws AlthingError `trainer.bad_message`
  */
 export function unpackMessage(body: Uint8Array): TrainerMessage {
@@ -65,7 +65,7 @@ export function unpackMessage(body: Uint8Array): TrainerMessage {
 			if (to - from !== 4 * length || dataAt + to > body.length)
 				throw badMessage(`array ${name} is truncated`);
 			const data = body.subarray(dataAt + from, dataAt + to);
-			// Where it lies, as our package sends it; others may begin it at any byte.
+			// Avoid a copy if the array is aligned, as it is from our SDK. Other clients may not align it.
 			const { buffer, byteOffset } = data.byteOffset % 4 === 0 ? data : data.slice();
 			const ArrayType = dtype === "F32" ? Float32Array : Uint32Array;
 			return [name, new ArrayType(buffer as ArrayBuffer, byteOffset, length)];

@@ -4,9 +4,9 @@ import { open } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";
 
 export interface TrainerCommand {
-	/** An argument list; no shell reads it. */
+	/** An argument list, which is not passed through a shell. */
 	readonly command: readonly string[];
-	/** Where it runs. */
+	/** The working directory. */
 	readonly directory: string;
 }
 
@@ -15,17 +15,23 @@ export class TrainerProcess {
 	readonly #dataDirectory: string;
 	readonly #logPath: string;
 	#child: ChildProcess | undefined;
-	/** Of a start that is under way. */
+	/** The start in progress, if any. */
 	#starting: Promise<void> | undefined;
 
-	/** @param logPath takes what the process prints: it may tell of records, and stays with the node's user */
+	/**
+	 * @param logPath receives the process's output, which may reveal records and is readable only by the node's
+	 *   user
+	 */
 	constructor(command: TrainerCommand, dataDirectory: string, logPath: string) {
 		this.#command = command;
 		this.#dataDirectory = dataDirectory;
 		this.#logPath = logPath;
 	}
 
-	/** Unless it runs already. @throws AlthingError `trainer.cannot_start` */
+	/**
+	 * Starts the process unless it is already running.
+	 * @throws AlthingError `trainer.cannot_start`
+	 */
 	async start(): Promise<void> {
 		if (this.#child !== undefined) return;
 		this.#starting ??= this.#start().finally(() => {
@@ -42,7 +48,7 @@ export class TrainerProcess {
 		try {
 			const child = spawn(program, given, {
 				cwd: directory,
-				// Nothing else of the node's: a passphrase may be there.
+				// Pass nothing else from the node's environment, which may contain a passphrase.
 				env: { PATH, HOME, ALTHING_DATA_DIR: this.#dataDirectory },
 				stdio: ["ignore", log.fd, log.fd],
 			});
@@ -65,8 +71,8 @@ export class TrainerProcess {
 	}
 
 	/**
-	 * It can be started again at once, whether this one ends soon or not.
-	 * @param graceMs for one that is ending by itself, and still prints why
+	 * Stops the process. A new one can be started immediately.
+	 * @param graceMs time for a process that is already exiting to print its error
 	 */
 	stop(graceMs = 0): void {
 		const child = this.#child;

@@ -12,10 +12,10 @@ import { checkSocketPath } from "../api/paths.ts";
 import type { Question } from "./attachment.ts";
 import { packMessage, unpackMessage } from "./trainerMessage.ts";
 
-/** A request without a question is answered after so long, and comes again. */
+/** The long poll timeout. */
 export const WAIT_MS = 25_000;
 
-/** What the requests ask for; each is made by a trainer that has shown its token. */
+/** The handlers for authenticated trainer requests. */
 export interface TrainerRequests {
 	/** @throws AlthingError `trainer.not_found`, `trainer.bad_token` */
 	authenticate(name: string, token: string): void;
@@ -24,7 +24,7 @@ export interface TrainerRequests {
 	next(name: string, session: string, waitMs: number): Promise<Question | undefined>;
 	answer(name: string, session: string, question: number, message: TrainerMessage): boolean;
 	progress(name: string, session: string, question: number): boolean;
-	/** The process ends with an error of its own. */
+	/** Called when the process exits with an error. */
 	failed(name: string, session: string, question: number): void;
 	/** The process went away while it waited. */
 	left(name: string, session: string): void;
@@ -36,14 +36,17 @@ export class TrainerServer {
 	readonly #largestBytes: number;
 	#server: Promise<Server> | undefined;
 
-	/** @param largestBytes of a body */
+	/** @param largestBytes the maximum size of a request body */
 	constructor(path: string, requests: TrainerRequests, largestBytes: number) {
 		this.#path = path;
 		this.#requests = requests;
 		this.#largestBytes = largestBytes;
 	}
 
-	/** Unless it has started already. @throws AlthingError `rpc.socket_path_too_long` */
+	/**
+	 * Starts listening unless the server is already running.
+	 * @throws AlthingError `rpc.socket_path_too_long`
+	 */
 	async start(): Promise<void> {
 		this.#server ??= this.#listen();
 		try {
@@ -56,9 +59,9 @@ export class TrainerServer {
 
 	async #listen(): Promise<Server> {
 		checkSocketPath(this.#path);
-		// Of a node that was killed: only one runs in a data directory.
+		// Remove a socket left by a killed node. Only one node runs per data directory.
 		await rm(this.#path, { force: true });
-		// An upload takes as long as it takes.
+		// Uploads have no time limit.
 		const server = createServer({ requestTimeout: 0 }, (request, response) => this.#serve(request, response));
 		await new Promise<void>((listening, failed) =>
 			server.once("error", failed).listen(this.#path, listening),
@@ -135,7 +138,10 @@ export class TrainerServer {
 		response.end();
 	}
 
-	/** One that cannot be read is a bad answer like any other: whoever waits for it must not wait in vain. */
+	/**
+	 * Reads an answer. A malformed one is passed on as empty, so that the waiting step fails instead of
+	 * hanging.
+	 */
 	async #readAnswer(request: IncomingMessage): Promise<TrainerMessage> {
 		const body = await this.#body(request);
 		try {

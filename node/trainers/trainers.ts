@@ -14,14 +14,14 @@ import { AttachedJobs, type AttachedJobsOptions, requireClipping } from "./attac
 import { Attachments } from "./attachments.ts";
 import { TrainerServer } from "./trainerServer.ts";
 
-/** In the data directory. */
+/** The socket's name in the data directory. */
 export const TRAINER_SOCKET = "trainer.sock";
-/** That a check asks for. */
+/** The clipping norm and loss bound that a manual check uses. */
 const CHECKED_NORM = 1;
 const CHECKED_LOSS_BOUND = 1;
 
 interface TrainersOptions extends ApprovalOptions, AttachedJobsOptions {
-	/** Of a model, in parameters. */
+	/** The maximum number of parameters in a model. */
 	readonly maximumParameters: number;
 }
 
@@ -51,7 +51,10 @@ export class Trainers implements TrainerService {
 		await Promise.all([this.jobs.stop(), this.#server.stop()]);
 	}
 
-	/** Approves the folder's code as it is now. @throws AlthingError `trainer.exists`, `trainer.unreadable_code` */
+	/**
+	 * Approves the folder's current code.
+	 * @throws AlthingError `trainer.exists`, `trainer.unreadable_code`
+	 */
 	async add(trainer: Parameters<TrainerService["add"]>[0]): Promise<TrainerView> {
 		await this.#server.start();
 		await this.#approvals.add(trainer);
@@ -92,7 +95,7 @@ export class Trainers implements TrainerService {
 		return found;
 	}
 
-	/** Parameters that an attached process came with, if they have this hash: a job may start from them. */
+	/** Looks up an attached process's initial parameters by hash, so that a job can start from them. */
 	startWith(hash: string): Float32Array | undefined {
 		return this.#attachments.startWith(hash);
 	}

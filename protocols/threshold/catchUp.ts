@@ -35,7 +35,7 @@ interface Candidate {
 	state: "collecting" | "checking" | "refused";
 }
 
-/** An epoch with its dealings is large: a member is sent it no more often than this. */
+/** The minimum interval between sending an epoch, which is large, to the same member. */
 const SHOW_AGAIN_MS = 1000;
 
 export class CatchUp {
@@ -158,7 +158,7 @@ export class CatchUp {
 				return this.#refuse(candidate, "the members decided on two different epochs with this number");
 			if (epoch.certified.record.plan.format === undefined && own.certified.record.plan.format !== undefined)
 				return this.#refuse(candidate, "it has the format of an earlier release, without proofs");
-			// A new member knows an epoch from before its time only by hearsay, which must not bind it.
+			// A new member knows earlier epochs only secondhand, so they must not constrain it.
 			if (own.keyset.holders.includes(self) && !keepsKey(chain(), own, epoch, previous))
 				return this.#refuse(candidate, "it changes the public key");
 		}

@@ -32,7 +32,10 @@ export function* runKeyTask(task: KeyTask): Generator<void, KeyTaskResult> {
 	return { commitments };
 }
 
-/** Compares a record with the result of the task for its dealings. @returns what is wrong; undefined if they agree */
+/**
+ * Compares a record with the recomputed commitments.
+ * @returns the mismatch, or undefined if they agree
+ */
 export function mismatchOf(record: EpochRecord, result: KeyTaskResult): string | undefined {
 	if ("flaw" in result) return result.flaw;
 	const packed = packCommitments(result.commitments);

@@ -57,7 +57,7 @@ export function dealingHash(federationId: string, dealing: Omit<Dealing, "signat
 	);
 }
 
-/** The context of a dealer's proofs of possession: nobody can pass them off as its own, or for another epoch. */
+/** Binds a dealer's proofs of possession to the federation, the dealer and the epoch, to prevent replay. */
 function possessionContext(federationId: string, dealer: PeerId, plan: KeyPlan): Uint8Array {
 	return sha256(encodeCanonical(["althing/key-possession/1", federationId, dealer, plan]));
 }
@@ -90,7 +90,7 @@ export function signValues(
 	return { ...dealt, signature: key.sign(valuesBytes(dealt)) };
 }
 
-/** True when the dealer of this dealing signed them for it. */
+/** Whether the dealer signed these values for this dealing. */
 export function areValuesSigned(federationId: string, dealing: Dealing, dealt: DealtValues): boolean {
 	return (
 		equalBytes(dealt.dealing, dealingHash(federationId, dealing)) &&
@@ -99,8 +99,8 @@ export function areValuesSigned(federationId: string, dealing: Dealing, dealt: D
 }
 
 /**
- * What is wrong with a dealing that its dealer signed.
- * @param previous the epoch that it passes on; undefined for a new key
+ * Validates a signed dealing, and returns its flaw if it has one.
+ * @param previous the epoch being reshared; undefined for a new key
  */
 export function flawOf(
 	federationId: string,
@@ -112,7 +112,7 @@ export function flawOf(
 	if (!areCommitments(commitments, dealing.plan.threshold)) return "its commitments are none";
 	if (previous !== undefined) {
 		const index = indexOf(previous, dealing.dealer);
-		// Whoever dealt something else than its share would change the key.
+		// Dealing anything other than the dealer's share would change the key.
 		const isOwnShare = (purpose: (typeof PURPOSES)[number]) =>
 			equalBytes(commitments[purpose][0] as Uint8Array, publicShare(previous, purpose, index));
 		if (index === 0 || !PURPOSES.every(isOwnShare)) return "it does not pass on the dealer's own share";

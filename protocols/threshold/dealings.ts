@@ -25,9 +25,9 @@ export interface DealingsOptions {
 	readonly federationId: string;
 	readonly plan: KeyPlan;
 	readonly holders: readonly PeerId[];
-	/** The epoch that is passed on; undefined for a new key. */
+	/** The epoch being reshared; undefined for a new key. */
 	readonly previous: Keyset | undefined;
-	/** What this member has written down, and writes down. */
+	/** This member's persistent state. */
 	readonly records: KeyRecords;
 	/** Holders whose repair needs approval at this member, in the new epoch too. */
 	readonly withheld: () => readonly PeerId[];
@@ -36,7 +36,7 @@ export interface DealingsOptions {
 interface Held {
 	readonly dealing: Dealing;
 	readonly hash: Uint8Array;
-	/** Undefined until the dealer has told them. */
+	/** Undefined until the dealer has sent them. */
 	readonly values: SecretValues | undefined;
 	/** The dealer's {@link DealingsOptions.withheld}, which comes with the values. */
 	readonly withheld?: readonly PeerId[] | undefined;
@@ -45,25 +45,25 @@ interface Held {
 interface Dealt {
 	readonly dealing: Dealing;
 	readonly hash: Uint8Array;
-	/** Of each holder, in order. */
+	/** The values for each holder, in order. */
 	readonly values: readonly SecretValues[];
 }
 
-/** A holder that lacks a dealing gets it again, no more often than this. */
+/** The minimum interval between resending a dealing to a holder. */
 const DEAL_AGAIN_MS = 1500;
 
 export class Dealings {
-	/** Dealers at which a person has asked for a renewal. */
+	/** The dealers whose operator requested a renewal. */
 	readonly requesters = new Set<PeerId>();
-	/** Who may deal: for a key that is passed on, its holders that are still members. */
+	/** The members that may deal. For a resharing, these are the holders that are still members. */
 	readonly #dealers: readonly PeerId[];
 	readonly #options: DealingsOptions;
 	readonly #planHash: Uint8Array;
 	readonly #index: number;
 	readonly #held = new Map<PeerId, Held>();
-	/** Convicted: their dealings do not count. */
+	/** Convicted dealers, whose dealings are ignored. */
 	readonly #excluded = new Set<PeerId>();
-	/** What the others say they have, as {@link report} puts it. */
+	/** The other holders' latest {@link report}s. */
 	readonly #reports = new Map<PeerId, Uint8Array>();
 	readonly #dealtAtMs = new Map<PeerId, number>();
 	readonly #shown = new Set<string>();
@@ -77,7 +77,10 @@ export class Dealings {
 		this.#dealers = holders.filter((peer) => previous?.holders.includes(peer) ?? true);
 	}
 
-	/** Deals this member's part to all holders. @param share of the epoch that is passed on, if this member has it */
+	/**
+	 * Sends this member's dealing to all holders.
+	 * @param share this member's share of the epoch being reshared, if it has one
+	 */
 	start(share: SecretValues | undefined, out: Out, nowMs: number): void {
 		const { self, federationId, plan, holders, records } = this.#options;
 		if (records.request.sinceMs !== undefined) this.requesters.add(self.peer);
@@ -98,14 +101,17 @@ export class Dealings {
 		this.remind(out, nowMs);
 	}
 
-	/** Deals to holders that have said nothing yet: they may not know that an epoch is being made. */
+	/** Resends the dealing to holders that have not reported, since they may not know about the epoch. */
 	remind(out: Out, nowMs: number): void {
 		const { holders, self } = this.#options;
 		for (const holder of holders)
 			if (holder !== self.peer && !this.#reports.has(holder)) this.#dealTo(holder, out, nowMs);
 	}
 
-	/** @returns whether this member has another dealing now */
+	/**
+	 * Validates and stores a dealing.
+	 * @returns whether it was new
+	 */
 	receive(from: PeerId, { dealing, values, isRequested, withheld = [] }: DealingMessage, out: Out): boolean {
 		const { federationId, plan, self } = this.#options;
 		const { dealer } = dealing;
@@ -133,7 +139,10 @@ export class Dealings {
 		return true;
 	}
 
-	/** What another holder has: it gets from this member what it lacks, and sees what it was told otherwise. */
+	/**
+	 * Handles another holder's report: resends this member's dealing if it is missing, and forwards any dealing
+	 * that conflicts with the report.
+	 */
 	receiveReport(from: PeerId, report: Uint8Array, out: Out, nowMs: number): void {
 		const { holders, self } = this.#options;
 		if (!holders.includes(from) || report.length !== this.#dealers.length * HASH_PREFIX_BYTES) return;
@@ -150,7 +159,7 @@ export class Dealings {
 		}
 	}
 
-	/** What this member has, for the others: the first bytes of each dealing's hash, zeros for none. */
+	/** Returns this member's report: a prefix of each dealing's hash, or zeros for a missing one. */
 	report(): { plan: Uint8Array; dealings: Uint8Array } {
 		const dealings = new Uint8Array(this.#dealers.length * HASH_PREFIX_BYTES);
 		for (const [place, dealer] of this.#dealers.entries()) {
@@ -165,7 +174,9 @@ export class Dealings {
 		return equalBytes(plan, this.#planHash);
 	}
 
-	/** By holder, this member included: whose dealings it has, of those that this member has, too. */
+	/**
+	 * Returns, for each holder including this member, the dealers whose dealings both it and this member have.
+	 */
 	holdings(): Map<PeerId, ReadonlySet<PeerId>> {
 		const own = [this.#options.self.peer, this.report().dealings] as const;
 		return new Map(
@@ -184,7 +195,7 @@ export class Dealings {
 		return this.#held.get(dealer) as Held;
 	}
 
-	/** The dealings that a record names, in its order; undefined as long as this member lacks one. */
+	/** Returns the dealings that a record names, in order, or undefined while any is missing. */
 	named({ dealings }: EpochRecord): Dealing[] | undefined {
 		const found = dealings.flatMap(({ dealer, hash }) => {
 			const held = this.#held.get(dealer);
@@ -199,14 +210,17 @@ export class Dealings {
 		return lists.every((list) => list !== undefined) ? lists.flat() : undefined;
 	}
 
-	/** This member's values of a dealing, from before a restart, too; undefined where it has none. */
+	/** Returns this member's values from a dealing, including ones stored before a restart. */
 	valuesOf(dealer: PeerId, hash: Uint8Array): SecretValues | undefined {
 		const held = this.#held.get(dealer);
 		if (held !== undefined && equalBytes(held.hash, hash)) return held.values;
 		return this.#options.records.dealt.get(toHex(hash));
 	}
 
-	/** A member was convicted: its dealing is not chosen any more. @returns whether that is news */
+	/**
+	 * Excludes a convicted member's dealing.
+	 * @returns whether it was not excluded before
+	 */
 	exclude(peer: PeerId): boolean {
 		const isNews = !this.#excluded.has(peer);
 		this.#excluded.add(peer);
@@ -232,14 +246,17 @@ export class Dealings {
 		this.#dealtAtMs.set(holder, nowMs);
 		const { dealing, hash, values } = this.#own;
 		const index = indexOf({ holders }, holder);
-		// A copy, which may leave after the others were overwritten.
+		// Send a copy, because the message may leave after the originals are erased.
 		const own = signValues(self, hash, index, copyOf(values[index - 1] as SecretValues));
 		const isRequested = this.requesters.has(self.peer) || undefined;
 		const withheld = this.#options.withheld();
 		out.send(holder, { kind: "dealing", dealing, values: own, isRequested, withheld: [...withheld] });
 	}
 
-	/** @returns whether this proves somebody guilty: then everybody gets it */
+	/**
+	 * Checks a proof of misbehavior, and broadcasts it if it is valid.
+	 * @returns whether it was valid
+	 */
 	#convicts(proof: Proof, out: Out): boolean {
 		const { federationId, previous, records, holders, self } = this.#options;
 		const conviction = convictionOf(federationId, proof, () => previous);

@@ -19,7 +19,7 @@ import { confirmationsFor, type KeyPlan, planSchema, thresholdOf } from "./plan.
 
 export const MAX_HOLDERS = 256;
 
-/** Commitments of each purpose, one after another. */
+/** The concatenated commitments of one purpose. */
 const elements = bytesUpTo(ELEMENT_BYTES * MAX_HOLDERS);
 export const packedCommitmentsSchema = z.strictObject({
 	signing: elements,
@@ -43,7 +43,7 @@ export const certifiedEpochSchema = z.strictObject({
 export type EpochRecord = z.infer<typeof epochRecordSchema>;
 export type CertifiedEpoch = z.infer<typeof certifiedEpochSchema>;
 
-/** An epoch that was found to be the holders' decision. */
+/** An epoch whose certificate has been verified. */
 export interface KnownEpoch {
 	readonly certified: CertifiedEpoch;
 	readonly hash: Uint8Array;
@@ -57,7 +57,7 @@ export function recordHash(record: EpochRecord): Uint8Array {
 	return sha256(encodeCanonical(["althing/key-epoch/1", record]));
 }
 
-/** Where the members of a charter's version decide on one epoch. */
+/** Returns the consensus instance in which a charter version's members decide an epoch. */
 export function epochSlot(
 	federationId: string,
 	{ charterVersion, epoch }: Pick<KeyPlan, "charterVersion" | "epoch">,
@@ -74,7 +74,7 @@ export function packCommitments(commitments: Commitments): PackedCommitments {
 	return forEachPurpose((purpose) => new Uint8Array(Buffer.concat(commitments[purpose] as Uint8Array[])));
 }
 
-/** As they were sent: whether they are sound is for `areCommitments` to say. */
+/** Splits packed commitments without validating them; see `areCommitments`. */
 export function unpackCommitments(packed: PackedCommitments): Commitments {
 	return forEachPurpose((purpose) =>
 		Array.from({ length: Math.ceil(packed[purpose].length / ELEMENT_BYTES) }, (_, k) =>
@@ -94,8 +94,9 @@ function keysetOf(charter: Charter, { plan }: EpochRecord, commitments: Commitme
 }
 
 /**
- * Checks the certificate of an epoch. Whether the epoch is valid is for `succession.ts` and `combination.ts` to say.
- * @returns undefined when the members of the charter version that it names did not decide on it
+ * Verifies an epoch's certificate. `succession.ts` and `combination.ts` check whether the epoch itself is
+ * valid.
+ * @returns undefined if the members of its charter version did not certify it
  */
 export function verifyEpoch(
 	chain: CharterChain,
@@ -120,8 +121,8 @@ export function verifyEpoch(
 }
 
 /**
- * Whether one epoch counts before another. Members of two versions of the charter may each decide on an epoch when
- * one is replaced at that very moment; all then go by the later version's.
+ * Whether epoch `a` supersedes `b`. Two charter versions may each decide an epoch concurrently, and the later
+ * version wins.
  */
 export function isLater(a: Pick<KeyPlan, "charterVersion" | "epoch">, b: typeof a | undefined): boolean {
 	if (b === undefined || a.charterVersion !== b.charterVersion)
@@ -129,21 +130,21 @@ export function isLater(a: Pick<KeyPlan, "charterVersion" | "epoch">, b: typeof 
 	return a.epoch > b.epoch;
 }
 
-/** Whether these are in order, and nobody is named twice. */
+/** Whether the peers are sorted and distinct. */
 export function areSorted(peers: readonly PeerId[]): boolean {
 	return peers.every((peer, i) => i === 0 || peer > (peers[i - 1] as PeerId));
 }
 
-/** A holder's place among the holders, from 1. @returns 0 for somebody else */
+/** Returns a holder's index, from 1, or 0 for a non-holder. */
 export function indexOf(keyset: Pick<Keyset, "holders">, peer: PeerId): number {
 	return keyset.holders.indexOf(peer) + 1;
 }
 
 /**
- * A holder's share of an epoch, of the values that it was dealt.
- * @param previous the epoch that was passed on; undefined for a new key
- * @param valuesOf what a dealer gave this holder in the dealing with this hash
- * @returns undefined when values are missing, or do not make the share that belongs to the key
+ * Computes a holder's share of an epoch from its dealt values.
+ * @param previous the epoch that was reshared; undefined for a new key
+ * @param valuesOf returns this holder's values from the dealing with this hash
+ * @returns undefined if values are missing or do not match the commitments
  */
 export function shareOf(
 	record: EpochRecord,
@@ -160,7 +161,7 @@ export function shareOf(
 	return areValuesOf(commitments, index, share) ? share : undefined;
 }
 
-/** A new key is the sum of its dealings; one that is passed on follows from its holders' shares by these weights. */
+/** Returns the Lagrange weights for a resharing, or undefined for a new key, which is a plain sum. */
 export function weightsOf(
 	dealings: readonly { readonly dealer: PeerId }[],
 	previous: Keyset | undefined,

@@ -44,12 +44,12 @@ interface Proposal {
 	dealings?: readonly Dealing[] | undefined;
 }
 
-/** How long a leader with enough dealings waits for members that are linked and have not got them all. */
+/** How long a leader with enough dealings waits for connected members that still lack some. */
 const GATHER_MS = 2000;
-/** How long the first leader may take, and one that there is no link to. */
+/** The timeouts for the first leader, and for a disconnected leader. */
 const PATIENCE_MS = 10_000;
 const AWAY_PATIENCE_MS = 3_000;
-/** Begins the id of work that verifies a proposal; the hex of its hash follows. */
+/** The prefix of the work id for verifying a proposal. The proposal's hex hash follows. */
 const VERIFY = "verify/";
 const PAUSE_MS = 1000;
 const FIRST_REPORT_MS = 1000;
@@ -62,13 +62,13 @@ export class Making {
 	readonly #holders: readonly PeerId[];
 	readonly #decision: Decision;
 	readonly #pace: Pace;
-	/** What values stand for, by hex of their hash. */
+	/** The proposals behind consensus values, by hex hash. */
 	readonly #proposals = new Map<string, Proposal>();
-	/** Of these, the ones in the journal. */
+	/** The proposals that are already in the journal. */
 	readonly #written = new Set<string>();
 	/** Whether this member knew before a restart that the epoch was asked for. */
 	readonly #wasRequested: boolean;
-	/** Dealings whose commitments are being added up, and what came of it. */
+	/** The dealings that this member chose as leader, and the resulting proposal. */
 	#chosen:
 		| {
 				readonly workId: string;
@@ -79,7 +79,7 @@ export class Making {
 		  }
 		| undefined;
 	#ripeSinceMs: number | undefined;
-	/** The leader has not heard of what this member got last. */
+	/** Whether this member has received a dealing that it has not reported to the leader. */
 	#isNews = true;
 	#reportedMs = Number.NEGATIVE_INFINITY;
 	#reportMs = FIRST_REPORT_MS;
@@ -121,7 +121,7 @@ export class Making {
 		});
 	}
 
-	/** Whether members have begun to vote: it is better to end this than to begin another. */
+	/** Whether voting has started, in which case finishing this epoch is better than starting another. */
 	get isUnderWay(): boolean {
 		return this.#decision.hasVoted || this.#decision.iteration > 0;
 	}
@@ -141,7 +141,9 @@ export class Making {
 		return isKnown ? { record: proposal.record, certificate } : undefined;
 	}
 
-	/** Decided, but on what this member does not know or cannot verify: others have the dealings. */
+	/**
+	 * Whether the epoch is decided but this member cannot verify it yet, and must get the dealings from others.
+	 */
 	get lacksContent(): boolean {
 		return this.#decision.certificate !== undefined && this.outcome === undefined;
 	}
@@ -164,13 +166,16 @@ export class Making {
 		this.#decision.reconsider(this.#sink(out));
 	}
 
-	/** @param record what a proposed value stands for, as its sender says */
+	/** @param record the sender's claimed content of a proposed value */
 	receiveDecision(from: PeerId, message: DecisionMessage, record: EpochRecord | undefined, out: Out): void {
 		this.#decision.receive(from, message, this.#sink(out));
 		if (record !== undefined) this.#learn(from, record, out);
 	}
 
-	/** @returns whom to tell what this member has; to be called four times a second */
+	/**
+	 * Advances timers. Call it four times per second.
+	 * @returns the members to send this member's status to
+	 */
 	tick(out: Out, nowMs: number): readonly PeerId[] {
 		if (this.#decision.leads && this.#decision.isFree && !this.#decision.hasVoted) this.#choose(out, nowMs);
 		this.#pace.tick(this.#decision, this.#sink(out), nowMs);
@@ -185,13 +190,13 @@ export class Making {
 		return others;
 	}
 
-	/** A member came back: it hears at once what it may have missed. */
+	/** Resends the consensus state to a member that has reconnected. */
 	greet(peer: PeerId, out: Out): void {
 		if (this.isUnderWay) this.#decision.repeat(this.#sink(out), [peer]);
 		this.#reportMs = FIRST_REPORT_MS;
 	}
 
-	/** Takes recomputed commitments: of this member's own proposal, or of another leader's. */
+	/** Handles recomputed commitments, for this member's proposal or another leader's. */
 	completed(workId: string, result: KeyTaskResult | Error, out: Out): void {
 		const chosen = this.#chosen;
 		const proposal = this.#proposals.get(workId.slice(VERIFY.length));
@@ -238,14 +243,14 @@ export class Making {
 		return reached.length >= confirmationsFor(charter);
 	}
 
-	/** Looks for dealings that enough holders have, and has their commitments added up. */
+	/** Selects dealings that enough holders have, and starts combining their commitments. */
 	#choose(out: Out, nowMs: number): void {
 		const { iteration } = this.#decision;
 		if (this.#chosen?.iteration === iteration) return;
 		const { federationId, charter, isLinked, previous } = this.#options;
 		const held = this.dealings.holdings();
 		const needed = previous?.threshold ?? this.plan.threshold;
-		// A request stands until an epoch has the dealing of the member that made it.
+		// A request stays open until an epoch includes the requester's dealing.
 		const { requesters } = this.dealings;
 		const chosen = chooseDealers(held, needed, confirmationsFor(charter), corruptionOf(charter), requesters);
 		if (chosen === undefined) return;
@@ -270,7 +275,7 @@ export class Making {
 		return value;
 	}
 
-	/** Has the commitments recomputed of every proposal whose dealings this member has by now. */
+	/** Starts verifying every proposal whose dealings this member has received. */
 	#recompute(out: Out): void {
 		const { federationId, previous } = this.#options;
 		for (const [value, proposal] of this.#proposals) {
@@ -289,7 +294,10 @@ export class Making {
 		return this.shareOf(proposal.record) !== undefined;
 	}
 
-	/** Only what a leader proposed, or a quorum voted for, is judged and kept: nobody else can fill the memory. */
+	/**
+	 * Stores a record only if a leader proposed it or a quorum voted for it, so that other members cannot
+	 * exhaust memory.
+	 */
 	#learn(from: PeerId, record: EpochRecord, out: Out): void {
 		const value = recordHash(record);
 		if (this.#proposals.has(toHex(value))) return;
@@ -319,12 +327,12 @@ export class Making {
 		const { charterVersion, epoch } = this.plan;
 		return {
 			persist: (kept) => {
-				// The decision itself is written with its content, once that is known.
+				// The final certificate is persisted with the epoch, once its content is known.
 				if ("certificate" in kept && kept.certificate.statement.kind === "final") return;
 				const isVote = "statement" in kept && kept.statement.kind === "vote";
 				const value = isVote && "value" in kept.statement ? toHex(kept.statement.value) : undefined;
 				const voted = value === undefined ? undefined : this.#proposals.get(value);
-				// The values are on the disk before the vote that speaks for them.
+				// Persist the values before the vote that acknowledges them.
 				if (voted !== undefined) records.store(this.#valuesFor(voted.record), out);
 				const promise = { kind: "decision", charterVersion, epoch, kept } as const;
 				if (value === undefined || voted === undefined || this.#written.has(value)) {

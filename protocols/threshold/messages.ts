@@ -8,55 +8,55 @@ import { certifiedEpochSchema, epochRecordSchema, MAX_HOLDERS, packedCommitments
 import { proofSchema } from "./proofs.ts";
 
 const MAX_MESSAGE_BYTES = 1024 * 1024;
-/** Of a dealing's hash, enough to tell two of one dealer apart. */
+/** The length of a hash prefix, which is enough to distinguish two dealings of one dealer. */
 export const HASH_PREFIX_BYTES = 8;
 /** Dealings in one message: at the largest threshold they take 400 kB. */
 export const DEALINGS_AT_ONCE = 16;
 
 const place = z.strictObject({ charterVersion: z.int().min(1), epoch: z.int().min(1) });
 
-/** What a holder asks for that lacks its share. */
+/** A holder's request to repair its share. */
 const repairSchema = z.strictObject({
 	/** Hash of the epoch. */
 	epoch: hashBytes,
-	/** Indices, ascending: the holder that asks, and who is to help it. */
+	/** The index of the requesting holder, and the ascending indices of its helpers. */
 	lost: z.int().min(1).max(MAX_HOLDERS),
 	helpers: z.array(z.int().min(1).max(MAX_HOLDERS)).min(2).max(MAX_HOLDERS),
 	nonce: bytes(16),
 });
 
 export const keyMessageSchema = z.discriminatedUnion("kind", [
-	/** "This is what I have": answered with what the sender lacks. */
+	/** The sender's state. The receiver replies with whatever the sender lacks. */
 	z.strictObject({
 		kind: z.literal("status"),
 		latest: place.extend({ hash: hashBytes }).nullable(),
 		hasShare: z.boolean(),
-		/** The sender wants the receiver's status in any case. */
+		/** Requests the receiver's status in return. */
 		asks: z.literal(true).optional(),
-		/** Of the epoch being made: whose dealings the sender has, as the first bytes of their hashes by dealer. */
+		/** The dealings that the sender has for the epoch in progress, as one hash prefix per dealer. */
 		held: z
 			.strictObject({ plan: hashBytes, dealings: bytesUpTo(HASH_PREFIX_BYTES * MAX_HOLDERS) })
 			.optional(),
 	}),
-	/** A dealing with the receiver's values; without them, to show what the dealer told the sender. */
+	/** A dealing with the receiver's values, or without values when it is forwarded for comparison. */
 	z.strictObject({
 		kind: z.literal("dealing"),
 		dealing: dealingSchema,
 		values: dealtValuesSchema.optional(),
-		/** A person at the dealer has asked for a renewal. */
+		/** The dealer's operator has requested a renewal. */
 		isRequested: z.literal(true).optional(),
 		/** Holders whose repair needs approval at the dealer, in the new epoch too. */
 		withheld: z.array(peerId).max(MAX_HOLDERS).optional(),
 	}),
 	z.strictObject({ kind: z.literal("proof"), proof: proofSchema }),
-	/** Statements and certificates about an epoch; with what the proposed one is. */
+	/** A consensus message about an epoch, with the proposed record. */
 	z.strictObject({
 		kind: z.literal("decision"),
 		...place.shape,
 		message: decisionMessageSchema,
 		record: epochRecordSchema.optional(),
 	}),
-	/** A decided epoch, the one before it, and some of its dealings; further messages bring the others. */
+	/** A decided epoch, its predecessor, and some of its dealings. Further messages carry the rest. */
 	z.strictObject({
 		kind: z.literal("epoch"),
 		certified: certifiedEpochSchema,
@@ -66,24 +66,24 @@ export const keyMessageSchema = z.discriminatedUnion("kind", [
 	/** To a holder without its share: whether the sender would help to repair it. */
 	z.strictObject({ kind: z.literal("permit"), epoch: hashBytes, isGranted: z.boolean() }),
 	z.strictObject({ kind: z.literal("repair"), repair: repairSchema }),
-	/** From helper to helper: a piece of the sender's part, with commitments to all pieces. */
+	/** From helper to helper: a piece of the sender's contribution, with commitments to all pieces. */
 	z.strictObject({
 		kind: z.literal("piece"),
 		repair: repairSchema,
 		commitments: packedCommitmentsSchema,
 		piece: secretValuesSchema,
 	}),
-	/** From a helper to the holder: the sum of its pieces, and what tells a wrong one. */
+	/** From a helper to the holder: the sum of its pieces, and the data needed to detect a wrong sum. */
 	z.strictObject({
 		kind: z.literal("pieces"),
 		repair: hashBytes,
 		sum: secretValuesSchema,
-		/** To the pieces of the sender's own part, as the other helpers got them. */
+		/** The commitments to the sender's own pieces, as sent to the other helpers. */
 		commitments: packedCommitmentsSchema,
 		/** Hash over all helpers' commitments, as the sender got them. */
 		heard: hashBytes,
 	}),
-	/** From a helper to the holder: who has sent it no piece, or a wrong one. */
+	/** From a helper to the holder: the helpers whose pieces were missing or invalid. */
 	z.strictObject({
 		kind: z.literal("missing"),
 		repair: hashBytes,
@@ -101,7 +101,7 @@ export function encodeKeyMessage(message: KeyMessage): Uint8Array {
 	return encodeCanonical(message as never);
 }
 
-/** @throws AlthingError `keys.malformed` when the bytes are no message of this protocol */
+/** @throws AlthingError `keys.malformed` for an invalid message */
 export function decodeKeyMessage(encoded: Uint8Array): KeyMessage {
 	return decodeMessageOf("keys", keyMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }

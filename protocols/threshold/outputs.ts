@@ -5,17 +5,17 @@ import type { EffectCollector } from "../effects.ts";
 import type { KeyTask } from "./combination.ts";
 import type { KeyMessage } from "./messages.ts";
 
-/** The key as this node has it. */
+/** This node's view of the key. */
 export interface CurrentKey {
 	readonly keyset: Keyset;
-	/** Undefined as long as this node lacks its own. */
+	/** Undefined while this node lacks its share. */
 	readonly share: KeyShare | undefined;
 }
 
 export type KeyOutput =
-	/** A new epoch counts from now on, or this node has its share of it now. */
+	/** A new epoch was adopted, or this node has received its share. */
 	| { readonly kind: "key"; readonly key: CurrentKey }
-	/** A holder asks for its share, and this node helps only with a person's approval. */
+	/** A holder has requested a repair that needs an operator's approval. */
 	| { readonly kind: "repair_waits"; readonly peer: PeerId; readonly epoch: number };
 
 /** The effects of one step. */

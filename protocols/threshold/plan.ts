@@ -11,7 +11,7 @@ import type { KnownEpoch } from "./epoch.ts";
 const DEFAULT_REFRESH_DAYS = 30;
 const DAY_MS = 86_400_000;
 
-/** An epoch that is to be made. Members that plan the same talk about the same. */
+/** The parameters of an epoch to generate. Members cooperate only on identical plans. */
 export const planSchema = z.strictObject({
 	charterVersion: z.int().min(1),
 	epoch: z.int().min(1),
@@ -19,7 +19,7 @@ export const planSchema = z.strictObject({
 	generation: z.int().min(1),
 	/** Hash of the epoch before; null for the first. */
 	previous: hashBytes.nullable(),
-	/** Whether the key of the epoch before is passed on; else another one is made. */
+	/** Whether the previous key is reshared. Otherwise, a new key is generated. */
 	passesOn: z.boolean(),
 	/** Absent in epochs of earlier releases, whose dealings had no proofs of possession and were not kept. */
 	format: z.literal(2).optional(),
@@ -28,8 +28,8 @@ export const planSchema = z.strictObject({
 export type KeyPlan = z.infer<typeof planSchema>;
 
 /**
- * t, so many members can use the key: at least f + 1, so that the corrupt ones cannot, and at most n - f, so that
- * they cannot prevent it either. A charter that says otherwise has the nearest that its members allow.
+ * Returns the threshold t. It is at least f + 1, so that the corrupt members cannot use the key, and at most
+ * n - f, so that they cannot block it. The charter's setting is clamped to this range.
  */
 export function thresholdOf(charter: Charter): number {
 	const f = corruptionOf(charter);
@@ -38,16 +38,17 @@ export function thresholdOf(charter: Charter): number {
 }
 
 /**
- * Members that must have their values of a key before it counts: a quorum, and so many that t of them are honest,
- * from whom all others can get theirs.
+ * Returns the number of votes that an epoch needs: a quorum, and enough to include t honest members, who can
+ * repair all other shares.
  */
 export function confirmationsFor(charter: Charter): number {
 	return Math.max(quorum(electorateOf(charter)), thresholdOf(charter) + corruptionOf(charter));
 }
 
 /**
- * What is to be made now; undefined when the key is as the charter wants it, or too few members are there for one.
- * @param renews also when nothing has changed: all shares are to be renewed
+ * Returns the next epoch to generate, or undefined if the key matches the charter or there are too few
+ * members.
+ * @param renews plan a renewal even if nothing has changed
  */
 export function planFor(
 	charter: Charter,
@@ -67,7 +68,7 @@ export function planFor(
 	const left = keyset?.holders.filter((holder) => members.includes(holder)) ?? [];
 	const isLost = keyset === undefined || left.length < keyset.threshold;
 	if (isLost || latest?.generation !== generation) {
-		// Alone, or nearly so, a member would know all of it.
+		// In a smaller federation, one member or a tiny coalition would know the whole key.
 		if (members.length < charter.rules.minimumCohort) return undefined;
 		return { ...next, threshold: thresholdOf(charter), passesOn: false };
 	}
@@ -94,7 +95,7 @@ export function planHash(plan: KeyPlan): Uint8Array {
 	return sha256(encodeCanonical(["althing/key-plan/1", plan]));
 }
 
-/** Who leads the decision on an epoch, in turn: an order that nobody chose. */
+/** Returns the leader rotation for an epoch, ordered by hash. */
 export function leadersOf(
 	federationId: string,
 	{ charterVersion, epoch }: Pick<KeyPlan, "charterVersion" | "epoch">,

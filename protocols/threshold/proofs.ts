@@ -17,7 +17,7 @@ import { isSamePlan } from "./plan.ts";
 export const proofSchema = z.discriminatedUnion("kind", [
 	/** Two dealings of one dealer for one epoch. */
 	z.strictObject({ kind: z.literal("two_dealings"), dealings: z.tuple([dealingSchema, dealingSchema]) }),
-	/** A dealing that is none, or with values that do not belong to it. */
+	/** An invalid dealing, or values that do not match it. */
 	z.strictObject({
 		kind: z.literal("wrong_dealing"),
 		dealing: dealingSchema,
@@ -33,8 +33,8 @@ export interface Conviction {
 }
 
 /**
- * Whom a proof convicts, and of what; undefined for one that proves nothing.
- * @param keysetOf the epoch with this hash, where a dealing passes one on: without it that part cannot be checked
+ * Returns the member that a proof convicts and the offense, or undefined if the proof is invalid.
+ * @param keysetOf looks up the reshared epoch by hash; without it, the constant term is not checked
  */
 export function convictionOf(
 	federationId: string,
@@ -57,7 +57,7 @@ export function convictionOf(
 	return flaw === undefined ? undefined : { peer: dealer, what: `dealt a wrong key: ${flaw}` };
 }
 
-/** The fault that a proof stands for, with the proof as its evidence. */
+/** Converts a proof to a fault that carries it as evidence. */
 export function faultOf(proof: Proof, { peer, what }: Conviction): Fault {
 	const code = `keys.${proof.kind}`;
 	return {
@@ -69,7 +69,10 @@ export function faultOf(proof: Proof, { peer, what }: Conviction): Fault {
 	};
 }
 
-/** Reads the evidence of a fault. @throws Error for bytes that are no proof */
+/**
+ * Parses a fault's evidence.
+ * @throws Error if it is malformed
+ */
 export function decodeProof(evidence: Uint8Array): Proof {
 	return proofSchema.parse(decodeCanonical(evidence));
 }

@@ -20,7 +20,7 @@ import {
 	type KeyWriteAhead,
 } from "./writeAhead.ts";
 
-/** A member that broke the protocol, with its own signatures on it. */
+/** A member that violated the protocol, with its signed messages as proof. */
 export interface Convicted extends Conviction {
 	readonly proof: Proof;
 }
@@ -44,7 +44,7 @@ interface Sink {
 	fault(fault: Fault): void;
 }
 
-/** The one that is passed on, and enough to count an hour's. */
+/** Enough epochs for a resharing and for the hourly renewal limit. */
 const REMEMBERED_EPOCHS = 16;
 
 export class KeyRecords {
@@ -63,8 +63,8 @@ export class KeyRecords {
 
 	/**
 	 * @param known every public record, in order
-	 * @param secrets the last one; undefined at first, and when it was lost
-	 * @param verify checks an epoch, which it does not trust this node's disk with either
+	 * @param secrets the latest secrets record; undefined initially or after a loss
+	 * @param verify verifies an epoch, since the local disk is not trusted either
 	 * @throws AlthingError `keys.corrupt_promise`
 	 */
 	constructor(
@@ -93,7 +93,7 @@ export class KeyRecords {
 		this.#secrets = kept?.kind === "secrets" ? kept : this.#freshSecrets();
 	}
 
-	/** The epoch that counts. */
+	/** The current epoch. */
 	get latest(): KnownEpoch | undefined {
 		return this.#latest;
 	}
@@ -103,7 +103,7 @@ export class KeyRecords {
 		return this.#evidence;
 	}
 
-	/** The key as this node has it; undefined as long as there is none. */
+	/** This node's view of the key, or undefined if there is no key yet. */
 	get current(): CurrentKey | undefined {
 		const latest = this.#latest;
 		if (latest === undefined) return undefined;
@@ -125,8 +125,8 @@ export class KeyRecords {
 	}
 
 	/**
-	 * The seed of this member's dealing for a plan, written down before anybody sees the dealing. It is drawn only
-	 * when it is needed: a copy of the disk from before must not predict the dealing.
+	 * Returns the seed of this member's dealing for a plan, and persists it before the dealing is sent. The
+	 * seed is drawn on demand, so that an earlier copy of the disk cannot predict the dealing.
 	 */
 	seedFor(plan: KeyPlan, out: Sink): Uint8Array {
 		if (!this.hasDealt(plan)) this.#keepSecrets({ ...this.#secrets, seed: this.#random(32) }, out);
@@ -142,7 +142,7 @@ export class KeyRecords {
 		return this.#epochs.get(toHex(hash));
 	}
 
-	/** How many epochs there have been since, Unix time in ms. */
+	/** Returns the number of epochs adopted after this Unix time in ms. */
 	epochsSince(unixMs: number): number {
 		return [...this.#epochs.values()].filter(({ sinceMs }) => sinceMs > unixMs).length;
 	}
@@ -160,13 +160,18 @@ export class KeyRecords {
 		return this.#decisions.find(isIt)?.dealings;
 	}
 
-	/** Kept here, too: the same slot may be taken up once more, for another plan. */
+	/**
+	 * Persists a consensus record, and keeps it in memory because the instance may resume under another plan.
+	 */
 	keepDecision(promise: DecisionWriteAhead, out: Sink): void {
 		this.#decisions.push(promise);
 		out.persist(encodeKeyWriteAhead(promise));
 	}
 
-	/** @returns false when this member made another dealing for the plan, whose seed was lost with the disk */
+	/**
+	 * Records this member's dealing for a plan.
+	 * @returns false if it already made a different one, whose seed was lost
+	 */
 	commitTo(plan: Uint8Array, dealing: Uint8Array, out: Sink): boolean {
 		const known = this.#dealings.get(toHex(plan));
 		if (known !== undefined) return known === toHex(dealing);
@@ -175,7 +180,10 @@ export class KeyRecords {
 		return true;
 	}
 
-	/** One proof of each kind is enough against a member: who cheats every time does not fill the journal. */
+	/**
+	 * Reports a conviction. Only one proof of each kind is stored per member, so that a repeat offender cannot
+	 * fill the journal.
+	 */
 	convict(proof: Proof, { peer, what }: Conviction, out: Sink): void {
 		out.fault(faultOf(proof, { peer, what }));
 		if (this.#convicted.some((one) => one.peer === peer && one.proof.kind === proof.kind)) return;
@@ -183,7 +191,7 @@ export class KeyRecords {
 		out.persist(encodeKeyWriteAhead({ kind: "proof", proof, peer, what }));
 	}
 
-	/** Another epoch counts from now on. */
+	/** Makes an epoch the current one. */
 	adopt({ epoch, evidence }: EvidencedEpoch, out: Sink): void {
 		this.#remember({ epoch, evidence });
 		for (const hash of [...this.#epochs.keys()].slice(0, -REMEMBERED_EPOCHS)) this.#epochs.delete(hash);
@@ -193,7 +201,7 @@ export class KeyRecords {
 		this.#write({ kind: "epoch", certified, sinceMs, previous, dealings: [...dealings] }, out);
 	}
 
-	/** This node's share of an epoch, of the values that it had voted for. */
+	/** Derives this node's share of an epoch from the values stored with its votes. */
 	shareFromVotes({ certified, keyset }: KnownEpoch): SecretValues | undefined {
 		const { plan } = certified.record;
 		const index = indexOf(keyset, this.#self);
@@ -206,16 +214,16 @@ export class KeyRecords {
 		);
 	}
 
-	/** With the new share everything that could lead to an older one goes. */
+	/** Stores a new share, and erases everything that could reveal an older one. */
 	takeShare({ keyset, hash }: KnownEpoch, values: SecretValues, out: Sink): void {
 		const index = indexOf(keyset, this.#self);
 		this.#keepSecrets({ ...this.#freshSecrets(), share: { epoch: hash, index, values } }, out);
 	}
 
-	/** Erases the share of an earlier epoch: a node that waits for a repair has no use for it, but a thief has. */
+	/** Erases an earlier epoch's share, which is useless while awaiting repair but valuable to a thief. */
 	dropShare(out: Sink): void {
 		const { share, dealt } = this.#secrets;
-		// Values stay as long as a vote for a later epoch speaks for them.
+		// Keep the values while a vote for a later epoch depends on them.
 		const needed = this.#decisions.length > 0 ? dealt : [];
 		if (share !== null) this.#keepSecrets({ ...this.#freshSecrets(), dealt: needed }, out);
 	}
@@ -225,7 +233,7 @@ export class KeyRecords {
 		const known = this.dealt;
 		const added = [...values].filter(([hash]) => !known.has(hash));
 		if (added.length === 0) return;
-		// Copies: the others are overwritten when the making ends.
+		// Copy the values, because the originals are erased when generation ends.
 		const dealt = added.map(([hash, value]) => ({ dealing: fromHex(hash), values: copyOf(value) }));
 		this.#keepSecrets({ ...this.#secrets, dealt: [...this.#secrets.dealt, ...dealt] }, out);
 	}

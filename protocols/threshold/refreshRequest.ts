@@ -16,7 +16,7 @@ export class RefreshRequest {
 		for (const promise of promises) this.follow(promise);
 	}
 
-	/** Unix time in ms of the oldest request that stands; undefined if none does. */
+	/** The Unix time in ms of the oldest open request, or undefined if there is none. */
 	get sinceMs(): number | undefined {
 		return this.#sinceMs;
 	}
@@ -27,7 +27,7 @@ export class RefreshRequest {
 		out.persist(encodeKeyWriteAhead(promise));
 	}
 
-	/** Takes note of a record that is being written, or was read at the start. */
+	/** Updates the state from a record that is being written or replayed. */
 	follow(promise: KeyWriteAhead): void {
 		if (promise.kind === "refresh") {
 			this.#sinceMs ??= promise.requestedMs;

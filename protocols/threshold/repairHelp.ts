@@ -18,7 +18,10 @@ type PieceMessage = Extract<KeyMessage, { kind: "piece" }>;
 
 /** How long helpers wait for each other's pieces. */
 const PIECES_MS = 4000;
-/** A holder gets help with another attempt this often: each costs every helper some milliseconds. */
+/**
+ * The minimum interval between a holder's repair attempts, each of which costs every helper a few
+ * milliseconds.
+ */
 const HELP_AGAIN_MS = 2000;
 /** Repairs that a helper remembers at a time. */
 const MAX_OPEN = 64;
@@ -26,7 +29,7 @@ const MAX_OPEN = 64;
 interface Help {
 	readonly repair: Repair;
 	readonly sinceMs: number;
-	/** Undefined until the holder itself has asked: a piece of another helper may arrive before. */
+	/** Undefined until the holder's own request arrives. Another helper's piece may come first. */
 	split: SplitShare | undefined;
 	saidMs: number;
 	readonly pieces: Map<number, { readonly commitments: Commitments; readonly piece: SecretValues }>;
@@ -86,7 +89,7 @@ export class RepairHelp {
 		const { repair, piece } = message;
 		const own = indexOf(keyset, this.#self);
 		const sender = indexOf(keyset, from);
-		// Said again: checking it once is enough.
+		// Skip a duplicate, which was already verified.
 		if (this.#open.get(toHex(repairId(repair)))?.pieces.has(sender)) return;
 		if (!isRepairOf(keyset, hash, repair, own) || !repair.helpers.includes(sender) || sender === own) return;
 		const commitments = unpackCommitments(message.commitments);
@@ -103,7 +106,7 @@ export class RepairHelp {
 		if (help !== undefined) this.#answer(help, keyset, out);
 	}
 
-	/** Tells holders whose helpers do not hear from each other. */
+	/** Expires repairs, and reports missing pieces to their holders. */
 	tick({ keyset }: KnownEpoch, out: Out, nowMs: number): void {
 		for (const [id, help] of this.#open) {
 			if (nowMs - help.sinceMs < PIECES_MS) continue;
@@ -115,7 +118,7 @@ export class RepairHelp {
 		}
 	}
 
-	/** Another epoch counts: its shares are others. */
+	/** Drops all repairs when a new epoch starts. */
 	clear(): void {
 		this.#open.clear();
 	}
@@ -125,7 +128,7 @@ export class RepairHelp {
 		const known = this.#open.get(id);
 		if (known !== undefined) return known;
 		if (this.#open.size >= MAX_OPEN) {
-			// Nobody keeps holders from help with pieces that none of them has asked for.
+			// Evict an unrequested repair, so that unsolicited pieces cannot block real ones.
 			const unasked = [...this.#open].find(([, { split }]) => split === undefined);
 			if (unasked === undefined) return undefined;
 			this.#open.delete(unasked[0]);
@@ -158,7 +161,7 @@ export class RepairHelp {
 	}
 }
 
-/** Whether this asks `own` to help with one share of this very epoch, with as many helpers as it takes. */
+/** Whether this is a well-formed repair for this epoch, with t helpers that include `own`. */
 function isRepairOf(keyset: Keyset, hash: Uint8Array, repair: Repair, own: number): boolean {
 	const { helpers, lost } = repair;
 	return (

@@ -20,7 +20,10 @@ export interface EpochStart {
 	readonly awaited: readonly PeerId[];
 	/** This member got its share from the dealers, and knows of no request for the epoch. */
 	readonly isRoutine: boolean;
-	/** For a new holder, which does not know the earlier epochs: whom the dealers withhold. One of them is honest. */
+	/**
+	 * For a new holder, which does not know earlier epochs: the holders that any dealer withholds. At least one
+	 * dealer is honest.
+	 */
 	readonly inherited: readonly PeerId[] | undefined;
 }
 

@@ -37,7 +37,7 @@ export class Repairs {
 	readonly #help: RepairHelp;
 	#own: ShareRepair | undefined;
 	readonly #waiting = new Map<PeerId, number>();
-	/** Reported to the node in this epoch: a holder that asks again and again does not fill the audit log. */
+	/** The holders already reported in this epoch, so that repeated requests do not fill the audit log. */
 	readonly #announced = new Set<PeerId>();
 
 	constructor(options: RepairsOptions) {

@@ -2,17 +2,17 @@
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 
 /**
- * Chooses dealers of whom enough holders have all dealings.
+ * Chooses a set of dealers whose dealings are all held by enough holders.
  *
- * Which holders have them all is what counts, not how many have each: corrupt dealers may each leave out another
- * holder. So it takes one after another that leaves the most holders; and where too few are left, it begins again
- * without the first, since whoever looks best may only have lied best.
- * @param held by holder: the dealers whose dealings it has
- * @param count dealers that a key needs
- * @param confirmations holders that must have them all
- * @param liars members that may look better than they are: how often to begin again
- * @param preferred dealers that are chosen first as long as enough holders are left, so that a member cannot keep one
- *   out by denying that it has its dealing
+ * It is not enough that each dealing is widely held, because corrupt dealers may each omit a different
+ * holder. The search greedily adds the dealer that keeps the most holders. If too few remain, it restarts
+ * without the first choice, whose apparent reach may rest on lies.
+ * @param held for each holder, the dealers whose dealings it has
+ * @param count the number of dealers needed
+ * @param confirmations the number of holders that must have all chosen dealings
+ * @param liars the number of members that may lie, which bounds the restarts
+ * @param preferred dealers to choose first while enough holders remain, so that a member cannot exclude one
+ *   by denying receipt
  */
 export function chooseDealers(
 	held: ReadonlyMap<PeerId, ReadonlySet<PeerId>>,

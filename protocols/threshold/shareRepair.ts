@@ -13,24 +13,24 @@ import type { Out } from "./outputs.ts";
 type PiecesMessage = Extract<KeyMessage, { kind: "pieces" }>;
 type MissingMessage = Extract<KeyMessage, { kind: "missing" }>;
 
-/** What may have been lost is asked for again, and said again. */
+/** The retransmission interval. */
 export const REPEAT_MS = 1000;
-/** How long the first attempt may take: longer than helpers wait for each other. */
+/** The timeout of the first attempt, which is longer than helpers wait for each other. */
 const ANSWER_MS = 6000;
 const SLOWEST_ATTEMPT_MS = 60_000;
 const SLOWEST_POLL_MS = 30_000;
 
-/** Names one attempt: its helpers' pieces fit no other. */
+/** Identifies one attempt, so that its pieces cannot be used in another. */
 export function repairId(repair: Repair): Uint8Array {
 	return sha256(encodeCanonical(["althing/key-repair/1", repair]));
 }
 
-/** What a helper heard from all, itself included, in the order of their indices. */
+/** Hashes the commitments that a helper received, including its own, in index order. */
 export function heardOf(commitments: readonly Commitments[]): Uint8Array {
 	return sha256(encodeCanonical(commitments.map(packCommitments)));
 }
 
-/** Asks t other holders at a time, and others when these do not do. */
+/** Asks t holders at a time, and tries others if they fail. */
 export class ShareRepair {
 	readonly #epoch: KnownEpoch;
 	readonly #index: number;
@@ -104,7 +104,7 @@ export class ShareRepair {
 		this.#ask(out, nowMs);
 	}
 
-	/** @returns this node's share, once all helpers have answered rightly */
+	/** Returns this node's share once all helpers have answered correctly. */
 	receive(from: PeerId, message: PiecesMessage, out: Out): SecretValues | undefined {
 		const attempt = this.#attempt;
 		const { keyset } = this.#epoch;
@@ -122,7 +122,7 @@ export class ShareRepair {
 		return undefined;
 	}
 
-	/** A helper lacks pieces of others: one of the two is at fault, or the way between them. */
+	/** Handles a report of missing pieces. Either helper, or the link between them, may be at fault. */
 	hear(from: PeerId, { repair, helpers }: MissingMessage): void {
 		const attempt = this.#attempt;
 		const index = indexOf(this.#epoch.keyset, from);
@@ -144,7 +144,7 @@ export class ShareRepair {
 		);
 	}
 
-	/** Who sent a sum that its own and the others' commitments contradict. */
+	/** Identifies the helpers whose sums contradict the commitments. */
 	#blame(helpers: readonly number[], answers: readonly PiecesMessage[], out: Out): void {
 		const commitments = answers.map((answer) => unpackCommitments(answer.commitments));
 		const heard = heardOf(commitments);
@@ -152,7 +152,7 @@ export class ShareRepair {
 		for (const [place, answer] of answers.entries()) {
 			const helper = helpers[place] as number;
 			const isOwn = isSplitOf(keyset, this.#index, helpers, helper, commitments[place] as Commitments);
-			// Where a helper was told other commitments than this node, it is not known which of them lied.
+			// If a helper received different commitments than this node, it is unclear who lied.
 			const isRight = isOwn && equalBytes(answer.heard, heard) && isSumOf(commitments, place, answer.sum);
 			if (isRight) continue;
 			this.#avoided.add(helper);

@@ -12,9 +12,10 @@ import { isSamePlan, type KeyPlan, planFor, thresholdOf } from "./plan.ts";
 type Versions = Pick<CharterChain, "head" | "at">;
 
 /**
- * Checks all of a record that needs no dealing: it names enough distinct dealers that may deal, and keeps the key.
- * @param previous the epoch that is reshared; undefined for a new key
- * @returns what is wrong; undefined if nothing is
+ * Runs the checks that need no dealings: the record names enough distinct, eligible dealers, and keeps the
+ * public key.
+ * @param previous the epoch being reshared; undefined for a new key
+ * @returns the flaw, or undefined if there is none
  */
 export function flawOfRecord(
 	{ plan, dealings, commitments }: EpochRecord,
@@ -22,7 +23,7 @@ export function flawOfRecord(
 	previous: Keyset | undefined,
 ): string | undefined {
 	const dealers = dealings.map(({ dealer }) => dealer);
-	// With fewer, or with one twice, corrupt members could be the only dealers.
+	// With fewer distinct dealers, all of them could be corrupt.
 	if (dealers.length !== (previous?.threshold ?? plan.threshold) || !areSorted(dealers))
 		return "it does not name as many distinct dealers as the threshold";
 	if (!dealers.every((dealer) => holders.includes(dealer) && (previous?.holders.includes(dealer) ?? true)))
@@ -33,10 +34,10 @@ export function flawOfRecord(
 }
 
 /**
- * Checks that a certified epoch is the one that its charter calls for after the epoch before. In particular, nobody can
- * have a new key made where the key could be reshared.
+ * Checks that a certified epoch is the one that its charter requires after the previous epoch. In particular,
+ * it rejects a new key where resharing was possible.
  * @param previous the epoch whose hash the plan names
- * @returns what is wrong; undefined if nothing is
+ * @returns the flaw, or undefined if there is none
  */
 export function flawOfStep(
 	chain: CharterChain,
@@ -84,7 +85,7 @@ export function mayHaveKey(chain: CharterChain, version: number): boolean {
 	return versions(chain, 1, version).some(({ members, rules }) => members.length >= rules.minimumCohort);
 }
 
-/** The charter version that ordered a new key in place of this epoch's; undefined if no order stands. */
+/** Returns the charter version that ordered this epoch's key to be replaced, or undefined if none did. */
 export function newKeyOrder(chain: Versions, { generation }: KnownEpoch): Charter | undefined {
 	const ordered = chain.head.rules.thresholdKey?.generation ?? 1;
 	if (ordered <= generation) return undefined;

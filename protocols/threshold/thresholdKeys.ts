@@ -30,24 +30,24 @@ type Step = Effects<KeyMessage, KeyTask, KeyOutput>;
 export interface ThresholdKeysInit {
 	readonly self: SigningKey;
 	readonly chain: CharterChain;
-	/** Every public record that this machine ever asked to persist, in order. */
+	/** Every public record that this machine has persisted, in order. */
 	readonly promises: readonly Uint8Array[];
-	/** The last secrets that it asked to persist; undefined at first, and when they were lost. */
+	/** The latest persisted secrets; undefined initially or after a loss. */
 	readonly secrets: Uint8Array | undefined;
 	readonly random: RandomBytes;
 	/** This machine's wall clock, Unix time in ms. */
 	readonly unixMs: () => number;
 }
 
-/** What people are shown of the key. */
+/** The key's status, for display. */
 export interface KeyView {
 	readonly latest: KnownEpoch | undefined;
 	/** Holders that are known to have their shares. */
 	readonly ready: readonly PeerId[];
-	/** What is being made, or a new key that waits to hear from earlier members. */
+	/** The epoch in progress, or a new key that is waiting to hear from earlier members. */
 	readonly making: KeyPlan | undefined;
 	readonly convicted: readonly Convicted[];
-	/** Unix time in ms since which this member's request for a renewal stands. */
+	/** The Unix time in ms of this member's open renewal request. */
 	readonly refreshRequestedMs: number | undefined;
 	readonly waitingRepairs: readonly WaitingRepair[];
 	readonly conflict: Conflict | undefined;
@@ -56,11 +56,11 @@ export interface KeyView {
 const TICK = "tick";
 const BUSY_MS = 250;
 const IDLE_MS = 5000;
-/** Members often come one after the other: one key for all of them is enough. */
+/** Members often join in quick succession, so wait and generate one epoch for all of them. */
 const SETTLE_MS = 3000;
-/** An epoch that is nearly decided is better ended than begun anew when the charter changes. */
+/** After a charter change, an epoch that is nearly decided gets this long to finish. */
 const GRACE_MS = 10_000;
-/** Times that members renew their shares in an hour because one of them asks. */
+/** The maximum number of requested renewals per hour. */
 const HOURLY_REFRESHES = 12;
 const HOUR_MS = 3_600_000;
 const GOSSIP_FANOUT = 3;
@@ -109,7 +109,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		this.#joinsRenewal = renewal !== undefined && records.hasDealt(renewal);
 	}
 
-	/** The key as this node has it; undefined as long as there is none. */
+	/** This node's view of the key, or undefined if there is no key yet. */
 	get current(): CurrentKey | undefined {
 		return this.#records.current;
 	}
@@ -138,12 +138,12 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		});
 	}
 
-	/** A link to a peer is up, so that it can be talked to, or gone. */
+	/** Handles a peer connecting or disconnecting. */
 	linked(peer: PeerId, isUp: boolean): Step {
 		return this.#step((out) => {
 			if (!isUp) {
 				this.#linked.delete(peer);
-				// "No key" may be untrue by the time it is needed.
+				// A report of "no key" may be stale by the time it is needed.
 				if (!this.#isReady(peer)) this.#statuses.delete(peer);
 				return;
 			}
@@ -154,7 +154,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		});
 	}
 
-	/** The charter has another version. */
+	/** Handles a new charter version. */
 	charterChanged(chain: CharterChain, nowMs: number): Step {
 		return this.#step((out) => {
 			this.#chain = chain;
@@ -183,7 +183,8 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 	}
 
 	/**
-	 * Requests a renewal of all shares. The request is persisted with this step, and stands until it is fulfilled.
+	 * Requests a renewal of all shares. The request is persisted with this step, and stays open until it is
+	 * fulfilled.
 	 * @throws AlthingError `keys.none` | `keys.no_share`
 	 */
 	refresh(nowMs: number): Step {
@@ -208,7 +209,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 	}
 
 	/**
-	 * Asks the other holders for this node's share, if it lacks it, at once.
+	 * Immediately asks the other holders to repair this node's share, if it is missing.
 	 * @throws AlthingError `keys.none`
 	 */
 	recover(nowMs: number): Step {
@@ -279,7 +280,9 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 			this.#making.dealings.receiveReport(from, held.dealings, out, nowMs);
 	}
 
-	/** Somebody deals already: it may have seen the charter change earlier, or want new shares for all. */
+	/**
+	 * Joins an epoch that another member has started, because it saw a charter change first or wants a renewal.
+	 */
 	#joinIn(from: PeerId, { dealing }: DealingMessage, out: Out, nowMs: number): void {
 		const { plan } = dealing;
 		if (this.#making !== undefined && (this.#making.isUnderWay || isSamePlan(plan, this.#making.plan)))
@@ -321,7 +324,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 
 	#onProof(proof: Proof, out: Out): void {
 		const { plan } = proof.kind === "two_dealings" ? proof.dealings[0] : proof.dealing;
-		// Of other epochs nobody needs to know any more, and the journal stays small.
+		// Ignore proofs about other epochs, which keeps the journal small.
 		if (this.#making === undefined || !isSamePlan(plan, this.#making.plan)) return;
 		const keysetOf = (hash: Uint8Array) => this.#records.epoch(hash)?.keyset;
 		const conviction = convictionOf(this.#chain.federationId, proof, keysetOf);
@@ -366,7 +369,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		return nowMs < this.#changedMs + SETTLE_MS;
 	}
 
-	/** Begins what the charter wants now, and gives up what it does not want any more. */
+	/** Starts the epoch that the charter requires, and abandons an outdated one. */
 	#plan(out: Out, nowMs: number): void {
 		const making = this.#making;
 		const plan = this.#planned();
@@ -396,7 +399,10 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		out.timer(TICK, BUSY_MS);
 	}
 
-	/** Whether the new key that is due has not been made without this member. If that is unknown, asks. */
+	/**
+	 * Whether it is certain that the new key was not already generated without this member. If not, asks the
+	 * others.
+	 */
 	#mayMakeNewKey(out: Out, nowMs: number): boolean {
 		const { latest } = this.#records;
 		const knowsNoLater = (peer: PeerId) => {
@@ -499,7 +505,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		};
 	}
 
-	/** A few linked members, others each time. */
+	/** Returns a few randomly chosen connected members. */
 	#draw(): PeerId[] {
 		return this.#chain.head.members
 			.map(({ peer }) => ({ peer, order: toHex(this.#random(8)) }))

@@ -19,7 +19,7 @@ const dealings = z.array(dealingSchema).max(MAX_HOLDERS);
 
 const secretsSchema = z.strictObject({
 	kind: z.literal("secrets"),
-	/** The seed of this node's latest dealing: with it, an interrupted one is repeated and not contradicted. */
+	/** The seed of this node's latest dealing, so that an interrupted dealing is repeated exactly. */
 	seed: bytes(32),
 	share: z.strictObject({ epoch: hashBytes, index: holderIndex, values: secretValuesSchema }).nullable(),
 	/** Values from dealings that this node has voted for. */
@@ -28,9 +28,9 @@ const secretsSchema = z.strictObject({
 
 const keyPromiseSchema = z.discriminatedUnion("kind", [
 	secretsSchema,
-	/** This member's dealing for an epoch: with another one it would seem to cheat. */
+	/** This member's dealing for an epoch. Sending a different one would be equivocation. */
 	z.strictObject({ kind: z.literal("dealt"), plan: hashBytes, dealing: hashBytes }),
-	/** Of the decision on an epoch: an own statement, or what was proven; with what a vote is for. */
+	/** A consensus record: this member's statement or a certificate, with the record that a vote is for. */
 	z.strictObject({
 		kind: z.literal("decision"),
 		charterVersion: z.int().min(1),
@@ -51,7 +51,7 @@ const keyPromiseSchema = z.discriminatedUnion("kind", [
 		previous: certifiedEpochSchema.optional(),
 		dealings: dealings.optional(),
 	}),
-	/** A person at this member asked for a renewal; Unix time in ms. */
+	/** This member's operator requested a renewal, at this Unix time in ms. */
 	z.strictObject({ kind: z.literal("refresh"), requestedMs: z.int() }),
 	/** The holders of an epoch whose shares this member helps to repair; the last such record counts. */
 	z.strictObject({
@@ -61,7 +61,7 @@ const keyPromiseSchema = z.discriminatedUnion("kind", [
 		withheld: z.array(holderIndex),
 		approved: z.array(z.strictObject({ index: holderIndex, untilMs: z.int() })),
 	}),
-	/** That a member broke the protocol, and how. */
+	/** A proof that a member violated the protocol. */
 	z.strictObject({ kind: z.literal("proof"), proof: proofSchema, peer: peerId, what: z.string() }),
 ]);
 
@@ -73,7 +73,7 @@ export function encodeKeyWriteAhead(promise: KeyWriteAhead): Uint8Array {
 	return encodeCanonical(promise as never);
 }
 
-/** @throws AlthingError `keys.corrupt_promise`: a node that lost its promises must not vote */
+/** @throws AlthingError `keys.corrupt_promise`; a node that has lost its write-ahead records must not vote */
 export function decodeKeyWriteAhead(encoded: Uint8Array): KeyWriteAhead {
 	try {
 		return keyPromiseSchema.parse(decodeCanonical(encoded, MAX_PROMISE_BYTES));

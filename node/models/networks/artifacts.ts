@@ -21,10 +21,10 @@ import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
 type NetworkFormat = (typeof networkFormats)[number];
 
 /**
- * The main file first, the card last, as Markdown and as JSON.
- * @param records that the model takes: the files take them as they are
- * @param cardOf the card's facts, given the hashes of the files it goes with
- * @throws AlthingError as the formats do, `learning.not_finite` above all
+ * Exports a network. The main file comes first, and the card follows as Markdown and JSON.
+ * @param records the input schema; the exported files accept raw records
+ * @param cardOf returns the card's facts, given the hashes of the exported files
+ * @throws AlthingError from the exporters, mainly `learning.not_finite`
  */
 export function artifactsOf(
 	trained: TrainedModel,
@@ -37,7 +37,10 @@ export function artifactsOf(
 	return [...files, ...cardFiles(card, modelCardMarkdown(card))];
 }
 
-/** Why a model has no file in some format: a layer that it lacks, or a network that the organizations' own trainers know. */
+/**
+ * Errors that mean a format cannot represent the model: it lacks a layer type, or only the trainers know the
+ * architecture.
+ */
 const WITHOUT_FILE = ["learning.unsupported_layer", "learning.computed_elsewhere"];
 
 /**
@@ -53,13 +56,13 @@ export async function fileHashesOf(
 		try {
 			for (const { name, bytes } of modelFiles(trained, format, records)) {
 				hashes[name] = toHex(sha256(bytes));
-				// As large as the model, and nobody else's.
+				// This buffer is as large as the model, and is not shared.
 				releaseMemory(bytes);
 			}
 		} catch (error) {
 			if (!WITHOUT_FILE.some((code) => hasCode(error, code))) throw error;
 		}
-		// A large model takes a while: messages go in between.
+		// Large models take a while, so yield to the event loop.
 		await new Promise((resolve) => setImmediate(resolve));
 	}
 	return hashes;

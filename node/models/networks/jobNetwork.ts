@@ -26,13 +26,13 @@ import { featuresOf, predictionsOf } from "../rows.ts";
 import { globalModelLimits, type PersonalModel, personalCardFacts, personalModelOf } from "./personal.ts";
 
 export interface NetworkOptions {
-	/** Outputs of the job's model with these parameters for scaled features; the worker pool computes it. */
+	/** Computes the model's outputs for scaled features, in the worker pool. */
 	readonly predict: (
 		spec: ResolvedJobSpec,
 		parameters: Float32Array,
 		features: Float32Array,
 	) => Promise<Float32Array>;
-	/** What this organization keeps of a job for itself, encoded. */
+	/** Returns this organization's encoded local state for a job. */
 	readonly own: (jobId: string) => Promise<Uint8Array | undefined>;
 }
 
@@ -45,7 +45,7 @@ export class JobNetwork implements JobModel {
 	constructor(source: ModelSource<ResolvedJobSpec>, options: NetworkOptions) {
 		this.#source = source;
 		this.#options = options;
-		// In gossip every site has a model of its own.
+		// With gossip, every participant has its own model.
 		this.isCommon = source.spec.training.schedule !== "gossip";
 	}
 
@@ -54,7 +54,7 @@ export class JobNetwork implements JobModel {
 		const hashes = common
 			.map((trained) => trainedPart(this.#source.spec, trained))
 			.map(({ model, parameters }) => parametersHash(model, parameters)) as [Uint8Array];
-		// As large as the model, and read for its hash alone.
+		// This buffer is as large as the model, and was needed only for the hash.
 		releaseBuffer(common[0].parameters);
 		return {
 			hash: hashes.length === 1 ? hashes[0] : hashFields("althing/model/clusters/v1", ...hashes),
@@ -109,7 +109,7 @@ export class JobNetwork implements JobModel {
 		return predictionsOf(await this.#options.predict(spec, parameters, features), rows.length, description);
 	}
 
-	/** Of this organization's own model where the job has one, else of the common one. */
+	/** Returns the personal model's parameters if the job has one, and otherwise the global model's. */
 	async parameters(): Promise<Float32Array> {
 		return ((await this.#personal())?.trained ?? (await this.#common())[0]).parameters;
 	}
@@ -131,7 +131,7 @@ export class JobNetwork implements JobModel {
 		);
 	}
 
-	/** One, unless the job is clustered. */
+	/** Returns the global models. There is one, unless the job is clustered. */
 	async #common(): Promise<readonly [TrainedModel, ...TrainedModel[]]> {
 		const { spec } = this.#source;
 		const model = modelOf(spec);

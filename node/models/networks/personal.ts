@@ -15,14 +15,15 @@ import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 
 export interface PersonalModel {
 	readonly trained: TrainedModel;
-	/** On the organization's own held-out records, as of the last evaluation. */
+	/** The latest evaluation on the organization's own test set. */
 	readonly evaluation: PersonalEvaluation | undefined;
 }
 
 /**
- * @param common parameters of all common models, side by side
- * @param own encoded site state
- * @returns undefined for a job without personal models, and before there is one
+ * Builds the personal model.
+ * @param common the concatenated parameters of all global models
+ * @param own the encoded local state
+ * @returns undefined if the job has no personal model, or none yet
  * @throws AlthingError `training.bad_site_state`
  */
 export function personalModelOf(
@@ -43,7 +44,7 @@ export function personalModelOf(
 	return parameters && { trained: { model, parameters: parameters.slice() }, evaluation: state.evaluation };
 }
 
-/** What a personal model's card says otherwise than the common one's. */
+/** Adapts the global model's card facts to a personal model. */
 export function personalCardFacts(
 	spec: ResolvedJobSpec,
 	{ intervals: _intervals, metricNotes: _notes, ...facts }: ModelCardFacts,
@@ -53,7 +54,8 @@ export function personalCardFacts(
 	const isCommon = personalization?.method === "clustered";
 	return {
 		...facts,
-		// A cluster's model is a release like any common one; everything else saw the records without noise.
+		// A cluster's model is released like any global model. All other personal models were trained without
+		// noise.
 		privacy: isCommon ? facts.privacy : [],
 		...(facts.disclosure && { disclosure: withExactItem(facts.disclosure, personalItem(isCommon)) }),
 		metrics:
@@ -94,7 +96,7 @@ function personalItem(isCommon: boolean): Parameters<typeof withExactItem>[1] {
 	};
 }
 
-/** What the common model's card says beside the usual. */
+/** Returns the extra limits that personalization adds to the global model's card. */
 export function globalModelLimits({ personalization }: ResolvedJobSpec): string[] {
 	if (personalization?.method === "clustered")
 		return [

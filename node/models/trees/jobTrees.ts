@@ -14,9 +14,12 @@ import { codesOf, namedPredictions } from "../rows.ts";
 import type { TreeAnswers, TreeQuestion, TreeTask } from "./treeTasks.ts";
 
 export interface TreeOptions {
-	/** `performOnTrees`, by the worker pool. */
+	/** Runs `performOnTrees` in the worker pool. */
 	readonly onTrees: (task: TreeTask) => Promise<TreeAnswers[keyof TreeAnswers]>;
-	/** Names of the feature columns in this organization's file; none where it is no longer registered. */
+	/**
+	 * Returns the feature column names in this organization's file, or none if the dataset is not registered
+	 * anymore.
+	 */
 	readonly header: (data: ResolvedTreeJob["data"]) => readonly string[];
 }
 

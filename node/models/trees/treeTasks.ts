@@ -39,7 +39,10 @@ export interface TreeAnswers {
 export interface TreeTask {
 	readonly spec: ResolvedTreeJob;
 	readonly state: Uint8Array;
-	/** Names columns in the explanation where the description only counts them; never part of what is signed. */
+	/**
+	 * Column names for the explanation, used when the schema gives only a count. They never enter a signed
+	 * file.
+	 */
 	readonly header: readonly string[];
 	readonly question: TreeQuestion;
 }
@@ -88,7 +91,7 @@ function cardOf(state: Uint8Array, { effects }: Explanation, captions: Captions,
 	const { hash, parameterCount } = summaryIn(state);
 	return {
 		...withGeneralLimits(facts),
-		// The engine that the node is configured with computes networks alone.
+		// The node's configured engine applies only to networks.
 		backend: "built in",
 		model,
 		parameterCount,

@@ -26,16 +26,16 @@ export interface KeyBeaconsOptions {
 	readonly federationId: string;
 	readonly key: () => CurrentKey | undefined;
 	readonly nowMs: () => number;
-	/** Whether nothing can change any more what the beacon could be chosen by. */
+	/** Whether everything that the beacon could influence is already fixed. */
 	readonly isDue: (occasion: BeaconOccasion) => boolean;
 }
 
-/** Members learn of a new key within moments, unless they are busy. */
+/** How long members may take to learn of a new key under load. */
 const SETTLED_MS = 30_000;
 
 export class KeyBeacons implements JobBeacons {
 	readonly #options: KeyBeaconsOptions;
-	/** Since when this node has known the present key. */
+	/** When this node first learned of the current key. */
 	#known: { readonly key: Uint8Array; readonly sinceMs: number } | undefined;
 	readonly #driver: () => RequestDriver;
 	/** Every job that waits for the key listens. */
@@ -44,7 +44,7 @@ export class KeyBeacons implements JobBeacons {
 	constructor(options: KeyBeaconsOptions, driver: () => RequestDriver) {
 		this.#options = options;
 		this.#driver = driver;
-		// A key from the store is no news: a restart must not let leaders omit it again.
+		// Treat a stored key as long known, so that a restart does not let leaders omit it again.
 		this.#note(Number.NEGATIVE_INFINITY);
 	}
 
@@ -55,7 +55,7 @@ export class KeyBeacons implements JobBeacons {
 		return holders.length >= keyset.threshold ? publicKey(keyset, "beacon") : undefined;
 	}
 
-	/** The federation's key has another epoch, or is another one. */
+	/** Called when the key has a new epoch or is replaced. */
 	keyChanged(): void {
 		this.#note(this.#options.nowMs());
 		this.#changes.emit("key");
@@ -79,7 +79,7 @@ export class KeyBeacons implements JobBeacons {
 		const name = beaconName(this.#options.federationId, occasion);
 		const use: KeyUse = { kind: "value", name, occasion: encodeOccasion(occasion) };
 		const driver = this.#driver();
-		// Others may have known before this node did.
+		// Other members may have asked before the beacon was due here.
 		driver.reconsider(use);
 		this.#require(key);
 		const beacon = await driver.ask(use, signal);
@@ -87,7 +87,7 @@ export class KeyBeacons implements JobBeacons {
 		return beacon;
 	}
 
-	/** A value known too early could be used to choose who is in a sum. */
+	/** Allows a beacon only once it is due. An early value could be used to choose who is included in a sum. */
 	judge({ use }: HeldRequest): Verdict {
 		const occasion = use.kind === "value" ? decodeOccasion(use.occasion) : undefined;
 		const isNamed =

@@ -9,27 +9,27 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 
 const occasionSchema = z.strictObject({
 	jobId: z.string().max(128),
-	/** Whose sum is decided; absent for the job's start. */
+	/** The round whose sum was decided. Absent for the start of the job. */
 	round: z.int().min(0).optional(),
 });
 
-/** What a beacon is for. Members help to draw it from when they know that its time has come. */
+/** The event that a beacon belongs to. Members contribute shares only once they know that it has happened. */
 export type BeaconOccasion = z.infer<typeof occasionSchema>;
 
 export interface JobBeacons {
-	/** The key that gives beacons, if enough of its holders are among these members; else there is none. */
+	/** Returns the beacon public key, or undefined if too few of its holders are among these members. */
 	keyAmong(members: ReadonlySet<PeerId>): Uint8Array | undefined;
 	/** Whether every member that is up knows the key by now. */
 	readonly isSettled: boolean;
 	/**
-	 * 32 bytes, the same at everybody.
-	 * @param signal ends the waiting for the key and its holders
-	 * @throws AlthingError `keys.other_key` when the federation has another key by now
+	 * Returns the 32-byte beacon, which is the same on every member.
+	 * @param signal aborts the wait for the key and its holders
+	 * @throws AlthingError `keys.other_key` if the key has been replaced
 	 */
 	draw(occasion: BeaconOccasion, key: Uint8Array, signal: AbortSignal): Promise<Uint8Array>;
 }
 
-/** The name whose value the beacon is. */
+/** Returns the VRF input for a beacon. */
 export function beaconName(federationId: string, { jobId, round }: BeaconOccasion): Uint8Array {
 	return hashFields("althing/key-beacon/1", federationId, jobId, round ?? "start");
 }
@@ -38,7 +38,7 @@ export function encodeOccasion(occasion: BeaconOccasion): Uint8Array {
 	return encodeCanonical(occasion);
 }
 
-/** @returns undefined for bytes that name no occasion */
+/** Returns undefined for malformed bytes. */
 export function decodeOccasion(bytes: Uint8Array): BeaconOccasion | undefined {
 	try {
 		return occasionSchema.parse(decodeCanonical(bytes));

@@ -28,7 +28,7 @@ export interface KeyUsesOptions {
 	readonly self: SigningKey;
 	readonly key: () => CurrentKey | undefined;
 	readonly autoApproveOpenings: boolean;
-	/** Whether the time for a job's beacon has come, as far as this node knows. */
+	/** Whether this node considers a job's beacon due. */
 	readonly isDue: (occasion: BeaconOccasion) => boolean;
 	readonly released: (jobId: string) => Promise<ReleasedModel | undefined>;
 	readonly releasedJobs: () => Promise<readonly string[]>;
@@ -57,7 +57,7 @@ export class KeyUses implements OpeningService {
 		this.#log = new UseLog(options.store);
 	}
 
-	/** This node is a member now. */
+	/** Starts serving requests when this node becomes a member. */
 	async open(network: Libp2pNetwork, federation: Federation): Promise<void> {
 		const { chain } = federation;
 		if (chain === undefined) return;
@@ -102,7 +102,7 @@ export class KeyUses implements OpeningService {
 			onFatal,
 		});
 		openings.start(driver);
-		// Before anything is awaited: versions of the charter that come meanwhile are to be signed, too.
+		// Set this before any await, so that charter versions that arrive meanwhile are signed too.
 		this.#opened = { driver, signatures, openings, beacons };
 		beacons.keyChanged();
 		await signatures.start(driver);
@@ -116,7 +116,7 @@ export class KeyUses implements OpeningService {
 		await opened?.driver.stop();
 	}
 
-	/** The key has another epoch, or this node its share of it. */
+	/** Called when the key has a new epoch, or this node has received its share. */
 	keyChanged(): void {
 		this.#opened?.driver.keyChanged();
 		this.#opened?.beacons.keyChanged();
@@ -126,12 +126,12 @@ export class KeyUses implements OpeningService {
 		this.#opened?.signatures.charterChanged(version);
 	}
 
-	/** The last round of a job with others is over. */
+	/** Called when a job with several participants has finished its last round. */
 	modelReleased(jobId: string): void {
 		this.#opened?.signatures.modelReleased(jobId);
 	}
 
-	/** Beacons for the jobs of the federation; undefined while this node is no member. */
+	/** The beacons for the federation's jobs. Undefined while this node is not a member. */
 	get beacons(): JobBeacons | undefined {
 		return this.#opened?.beacons;
 	}
@@ -160,7 +160,7 @@ export class KeyUses implements OpeningService {
 		return this.#member.openings.reject(request, reason ?? "an operator refused");
 	}
 
-	/** Of a former member, too. */
+	/** Lists the logged key uses. This also works after leaving the federation. */
 	async log(): Promise<KeyUseView[]> {
 		const uses = await this.#log.list();
 		return uses.map((use) => ({ ...use, organization: this.#organizationOf(use.asker) }));

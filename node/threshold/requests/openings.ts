@@ -29,7 +29,7 @@ export interface OpeningsOptions {
 	readonly self: PeerId;
 	readonly federationId: string;
 	readonly key: () => CurrentKey | undefined;
-	/** Whether this organization opens for members without asking a person. */
+	/** Whether this organization approves members' decryption requests automatically. */
 	readonly autoApprove: boolean;
 	readonly uses: UseLog;
 	readonly organizationOf: (peer: PeerId) => string;
@@ -48,7 +48,7 @@ interface Own {
 	key?: Uint8Array;
 }
 
-/** The key of an opened file is handed over for so long, then forgotten: asking again takes nobody's time. */
+/** How long a recovered file key stays available. Requesting it again later needs no new approvals. */
 const KEPT_MS = 600_000;
 
 export class Openings {
@@ -73,9 +73,9 @@ export class Openings {
 	}
 
 	/**
-	 * Asks the members to open a file, or tells how far that is.
-	 * @param heading with `again` to ask anew for what was refused
-	 * @param by name of the access token of who asks
+	 * Requests the decryption of a file, or returns the progress of an existing request.
+	 * @param heading set `again` to retry a refused request
+	 * @param by the name of the caller's access token
 	 * @throws AlthingError `keys.none`; `seal.unreadable`, `seal.other_federation`
 	 */
 	request(heading: SealedHeadingParameters, by: string): OpeningView {
@@ -111,7 +111,7 @@ export class Openings {
 		return view;
 	}
 
-	/** Own requests, and those that wait for this organization. */
+	/** Lists this organization's requests, and those awaiting its approval. */
 	list(): { readonly own: OpeningView[]; readonly waiting: OpeningRequest[] } {
 		return {
 			own: [...this.#own.keys()].map((id) => this.#viewOf(id, false)),
@@ -134,7 +134,7 @@ export class Openings {
 		return this.#requestOf(held);
 	}
 
-	/** What this organization says to a member's request by itself. */
+	/** Applies this organization's policy to a member's request. */
 	async judge(held: HeldRequest): Promise<Verdict> {
 		const { asker, id, use } = held;
 		if (use.kind !== "opening")
@@ -154,7 +154,7 @@ export class Openings {
 		return { kind: "ask" };
 	}
 
-	/** Tells that a person has to decide. */
+	/** Publishes an event for a request that needs an operator's decision. */
 	announce(held: HeldRequest): void {
 		const request = this.#requestOf(held);
 		const files = request.files.map(({ name }) => name).join(", ");
@@ -220,7 +220,7 @@ export class Openings {
 		return held.find((one) => one.id === id || requestIdOf(one) === id) as HeldRequest;
 	}
 
-	/** A short prefix must never stand for another request than the one that was meant. */
+	/** Resolves an id prefix, and rejects an ambiguous one. */
 	#found(ids: readonly string[], prefix: string): string {
 		const [found, another] = ids.filter((id) => id.startsWith(prefix));
 		if (found !== undefined && another === undefined) return found;

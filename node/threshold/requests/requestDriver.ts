@@ -27,14 +27,14 @@ const CHANNEL = "key-requests";
 export interface RequestDriverOptions {
 	readonly self: SigningKey;
 	readonly network: Pick<Network, "send" | "onMessage"> & { reportFault?(peer: PeerId, code: string): void };
-	/** The federation's key in its present epoch, with this node's share of it. */
+	/** Returns the key's current epoch, with this node's share. */
 	readonly key: () => CurrentKey | undefined;
-	/** What this organization says to a request. What it allows is on the disk when this resolves. */
+	/** Returns this organization's verdict on a request. An approval must be persisted before this resolves. */
 	readonly judge: (request: HeldRequest) => Promise<Verdict>;
 	readonly onSigned: (statement: Uint8Array, signature: Uint8Array) => Promise<void>;
-	/** A person has to decide on it now: {@link RequestDriver.waiting} has it. */
+	/** Called when a request needs an operator's decision; see {@link RequestDriver.waiting}. */
 	readonly onAsked: (request: HeldRequest) => void;
-	/** A member does not wait any more for what a person here was to decide. */
+	/** Called when a request that awaited an operator is withdrawn. */
 	readonly onWithdrawn: (asker: PeerId, id: string) => void;
 	readonly onFault: (fault: { peer: PeerId; code: string; message: string; proof: boolean }) => void;
 	readonly log: Logger;
@@ -53,7 +53,7 @@ export class RequestDriver {
 	readonly #driver: MachineDriver<KeyRequestMessage, never, never, RequestOutput, never>;
 	readonly #waiting = new Map<string, Waiting>();
 	readonly #unsubscribe: () => void;
-	/** Epoch, and whether this node has its share: what the machine knows of the key. */
+	/** The key state last passed to the machine: the epoch, and whether this node has a share. */
 	#keyName: string | undefined;
 
 	constructor(options: RequestDriverOptions) {
@@ -100,9 +100,10 @@ export class RequestDriver {
 	}
 
 	/**
-	 * Asks t holders.
-	 * @param signal ends the request, and the asking
-	 * @throws AlthingError `keys.none` while the federation has no key, `threshold.refused` when too many refuse
+	 * Requests an operation from t holders, and returns its result.
+	 * @param signal withdraws the request
+	 * @throws AlthingError `keys.none` if the federation has no key; `threshold.refused` if too many holders
+	 *   refuse
 	 */
 	async ask(
 		use: KeyUse,
@@ -110,7 +111,7 @@ export class RequestDriver {
 		onProgress: (progress: RequestProgress) => void = () => undefined,
 	): Promise<Uint8Array> {
 		if (this.#options.key() === undefined) throw noKey();
-		// The key may be here before anybody was told of it.
+		// The key may have arrived before its change notification.
 		this.keyChanged();
 		signal.throwIfAborted();
 		let id = "";
@@ -130,7 +131,7 @@ export class RequestDriver {
 		}
 	}
 
-	/** What waits for a person of this organization. */
+	/** Returns the requests that await an operator's decision. */
 	waiting(): HeldRequest[] {
 		return this.#machine.waiting();
 	}
@@ -139,7 +140,7 @@ export class RequestDriver {
 		this.#step(() => this.#machine.judge(asker, id, verdict));
 	}
 
-	/** This node has learnt more about what is asked for: see {@link KeyRequests.reconsider}. */
+	/** Reevaluates deferred requests; see {@link KeyRequests.reconsider}. */
 	reconsider(use: KeyUse): void {
 		this.#step(() => this.#machine.reconsider(use));
 	}
@@ -172,7 +173,7 @@ export class RequestDriver {
 	async #onOutput(output: RequestOutput): Promise<void> {
 		switch (output.kind) {
 			case "asked": {
-				// Not waited for: to judge may take long, and other requests go on.
+				// Not awaited, because a slow verdict must not block other requests.
 				const { asker, id } = output;
 				this.#options
 					.judge(output)

@@ -47,11 +47,11 @@ export interface SignaturesOptions {
 	readonly onSigned: (subject: StatementSubject, signed: SignedStatement) => void;
 }
 
-/** The first in line asks so soon, each further one so much later. */
+/** The delay before the first member in line asks, and the extra delay for each later one. */
 const FIRST_MS = 500;
 const TURN_MS = 3_000;
 const LOOK_MS = 500;
-/** A request may wait for members to catch up; after this the next try is twice as far away. */
+/** How long a request waits for members to catch up. Retries back off exponentially. */
 const PATIENCE_MS = 60_000;
 const LONGEST_PAUSE_MS = 3_600_000;
 const AT_ONCE = 4;
@@ -76,7 +76,7 @@ export class FederationSignatures {
 		this.#stored = options.store.collection("federation-signatures", signedStatementSchema);
 	}
 
-	/** Looks for what is not signed yet, now and when there is something new. */
+	/** Finds the statements that are still unsigned, and starts requesting their signatures. */
 	async start(driver: RequestDriver): Promise<void> {
 		this.#driver = driver;
 		const signed = new Set<string>();
@@ -110,7 +110,7 @@ export class FederationSignatures {
 		return await this.#stored.get(subjectKey(subject));
 	}
 
-	/** This organization signs what it knows to be so itself. */
+	/** Allows a signature only on a statement that this node can reproduce exactly. */
 	async judge({ asker, id, use }: HeldRequest): Promise<Verdict> {
 		if (use.kind !== "signature") return refusal("threshold.unknown_use", "this is not a signature request");
 		const statement = new TextDecoder().decode(use.statement);
@@ -143,13 +143,13 @@ export class FederationSignatures {
 		return { kind: "allow" };
 	}
 
-	/** Keeps a signature that verifies. Of two the same one stays everywhere. */
+	/** Stores a verified signature. Given two, every node keeps the same one. */
 	async keep(statementBytes: Uint8Array, signature: Uint8Array): Promise<void> {
 		const statement = new TextDecoder().decode(statementBytes);
 		const subject = subjectOf(statement);
 		const keyset = this.#options.key()?.keyset;
 		if (subject === undefined || keyset === undefined) return;
-		// An earlier release may have written the same model in other bytes, and had that signed.
+		// An earlier release may have exported the same model differently, and had those bytes signed.
 		const own = await this.#statementOf(subject);
 		if (own !== undefined && own !== statement) return;
 		const key = subjectKey(subject);
@@ -173,7 +173,7 @@ export class FederationSignatures {
 		this.#lookLater();
 	}
 
-	/** For as long as a signature is missing. */
+	/** Schedules the next check, as long as a signature is missing. */
 	#lookLater(): void {
 		if (this.#driver === undefined || this.#missing.size === 0 || this.#stopping.signal.aborted) return;
 		this.#timer ??= setTimeout(() => {
@@ -183,7 +183,7 @@ export class FederationSignatures {
 		}, LOOK_MS);
 	}
 
-	/** This node's place among the members, in an order that is another one for each statement. */
+	/** Returns this node's position in a member order that differs for each statement. */
 	#turnOf(key: string): number {
 		const { self, chain } = this.#options;
 		const place = (peer: PeerId) => toHex(hashFields("althing/signature-turn/1", key, peer));
@@ -228,7 +228,7 @@ export class FederationSignatures {
 		}
 	}
 
-	/** What this node would have signed; undefined while it does not know the subject. */
+	/** Returns the statement that this node would sign, or undefined if it does not know the subject yet. */
 	async #statementOf(subject: StatementSubject): Promise<string | undefined> {
 		const chain = this.#options.chain();
 		const { federationId, head } = chain;

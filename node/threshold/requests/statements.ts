@@ -5,7 +5,7 @@
  */
 import { type Charter, charterHashText } from "../../../protocols/federation/index.ts";
 
-/** What a statement is about: its name among the signatures that are kept. */
+/** The subject of a statement, which identifies it among the stored signatures. */
 export type StatementSubject =
 	| { readonly kind: "charter"; readonly version: number }
 	| { readonly kind: "model"; readonly jobId: string };
@@ -47,7 +47,7 @@ export function modelStatement(federationId: string, federation: string, model: 
 	);
 }
 
-/** What a statement says that it is about; undefined for any other text. */
+/** Parses a statement's subject. Returns undefined for any other text. */
 export function subjectOf(statement: string): StatementSubject | undefined {
 	const version = /^version: (\d{1,9})$/m.exec(statement)?.[1];
 	if (statement.startsWith(CHARTER) && version !== undefined)

@@ -10,12 +10,12 @@ const loggedUseSchema = z.strictObject({
 	/** ISO time of the agreement. */
 	at: z.string(),
 	kind: z.enum(["signature", "opening"]),
-	/** What was asked for, in the protocol's own name. */
+	/** The protocol's request id. */
 	id: z.string(),
 	asker: z.string(),
-	/** What was signed, or the names of the files that were opened. */
+	/** The subject that was signed, or the names of the decrypted files. */
 	subject: z.string(),
-	/** `policy`, or the name of the access token of whoever agreed. */
+	/** `policy`, or the name of the approver's access token. */
 	by: z.string(),
 });
 
@@ -30,11 +30,14 @@ export class UseLog {
 		this.#stored = store.collection("key-uses", loggedUseSchema);
 	}
 
-	/** On the disk when it resolves. The first agreement to a request counts: it is answered again without another. */
+	/**
+	 * Persists a use before resolving. Only the first approval of a request is logged, and it also covers
+	 * repeats.
+	 */
 	async note(use: LoggedUse): Promise<void> {
 		const { kind, id, asker, by } = use;
 		if (await this.has(asker, id)) return;
-		// Without its subject: the name of a file may be a person's.
+		// Omit the subject, because a file name may identify a person.
 		const facts = { use: kind, request: id, asker };
 		await Promise.all([
 			this.#audit.append({ type: "key.used", actor: by === "policy" ? undefined : by, facts }),
@@ -46,7 +49,7 @@ export class UseLog {
 		return (await this.#stored.get(keyOf(asker, id))) !== undefined;
 	}
 
-	/** From the newest to the oldest. */
+	/** Lists the uses, newest first. */
 	async list(): Promise<LoggedUse[]> {
 		return (await this.#stored.list()).sort((a, b) => (a.at < b.at ? 1 : -1));
 	}

@@ -16,11 +16,11 @@ import { signatureBytes } from "../../wire.ts";
 import { type Answer, answerSchema, commitmentSchema } from "./messages.ts";
 import { type KeyUse, keyUseSchema, PURPOSE_OF, useIdOf } from "./uses.ts";
 
-/** What an answer belongs to. */
+/** The request that an answer responds to. */
 export interface Question {
 	readonly keyset: Keyset;
 	readonly use: KeyUse;
-	/** Of everybody who signs; empty for anything but a signature. */
+	/** The commitments of all signers. Empty except for signatures. */
 	readonly commitments: readonly NonceCommitment[];
 }
 
@@ -28,7 +28,7 @@ export function signAnswer(question: Question, answer: Answer, self: SigningKey)
 	return self.sign(answerHash(question, answer));
 }
 
-/** Whether the holder signed this answer to this question. */
+/** Whether the holder signed this answer to this request. */
 export function isSignedAnswer(
 	question: Question,
 	answer: Answer,
@@ -80,7 +80,9 @@ export function wrongAnswer(
 	};
 }
 
-/** Whether a fault's evidence proves the holder's guilt, to anybody who knows the keyset of that epoch. */
+/**
+ * Whether a fault's evidence proves the holder's misbehavior. Anyone with that epoch's keyset can check it.
+ */
 export function provesWrongAnswer(keyset: Keyset, holder: PeerId, evidence: Uint8Array): boolean {
 	let value: unknown;
 	try {

@@ -12,19 +12,19 @@ import type { Answer, KeyRequestMessage, MessageOf } from "./messages.ts";
 import type { RequestEffects } from "./outputs.ts";
 import { type KeyUse, useIdOf } from "./uses.ts";
 
-/** What an organization says to a request. */
+/** An organization's decision on a request. */
 export type Verdict =
 	| { readonly kind: "allow" }
 	| { readonly kind: "refuse"; readonly code: string; readonly reason: string }
-	/** A person has to decide. */
+	/** An operator must decide. */
 	| { readonly kind: "ask" }
-	/** Nothing yet: this node may know more when the request is repeated. */
+	/** Deferred: this node may know more when the request is repeated. */
 	| { readonly kind: "later" };
 
-/** A member's request, as this organization has it. */
+/** A member's request, as stored by a holder. */
 export interface HeldRequest {
 	readonly asker: PeerId;
-	/** Hex of what is asked for. */
+	/** The request id, in hex. */
 	readonly id: string;
 	readonly use: KeyUse;
 }
@@ -33,22 +33,22 @@ interface Held extends HeldRequest {
 	verdict: Verdict["kind"] | "judging";
 	refusal?: { readonly code: string; readonly reason: string };
 	attempt: number;
-	/** For a signature: of the present attempt, until they have served. */
+	/** The unused signing nonces of the current attempt. */
 	nonces?: SigningNonces | undefined;
-	/** What they served for: told again when it is asked for again. */
+	/** The signature share, which is resent if the request is repeated. */
 	signed?: KeyRequestMessage | undefined;
 }
 
-/** Answers about values that are kept, since everybody asks for the same ones: one for each job under way. */
+/** The number of cached beacon shares. All members request the same ones, about one per running job. */
 const KEPT_ANSWERS = 256;
-/** Requests of one member that are remembered at once; the oldest goes first. */
+/** The maximum number of stored requests per member. The oldest is evicted first. */
 const MAX_HELD = 64;
 
 export class Holder {
 	readonly #self: SigningKey;
 	readonly #random: RandomBytes;
 	readonly #held = new Map<string, Held>();
-	/** About values, by id: the same to everybody. */
+	/** Cached beacon shares, by request id. */
 	readonly #values = new Map<string, KeyRequestMessage>();
 	#key: { readonly keyset: Keyset; readonly share: KeyShare } | undefined;
 
@@ -57,7 +57,7 @@ export class Holder {
 		this.#random = random;
 	}
 
-	/** Another epoch: nonces drawn with the old share are of no use. */
+	/** Switches to a new epoch, and discards the nonces drawn for the old share. */
 	setKey(key: { readonly keyset: Keyset; readonly share: KeyShare } | undefined): void {
 		this.#key = key;
 		this.#values.clear();
@@ -67,13 +67,13 @@ export class Holder {
 		}
 	}
 
-	/** What waits for a person, from the oldest on. */
+	/** Returns the requests that await an operator, oldest first. */
 	waiting(): HeldRequest[] {
 		return [...this.#held.values()].filter(({ verdict }) => verdict === "ask");
 	}
 
 	ask(out: RequestEffects, asker: PeerId, { epoch, attempt, use }: MessageOf<"ask">): void {
-		// Whoever is behind asks again once it has the newer key, and so does whoever is ahead of this node.
+		// The requester will retry once both nodes have the same epoch.
 		if (this.#key === undefined || epoch !== this.#key.keyset.epoch) return;
 		const id = toHex(useIdOf(use));
 		const key = `${asker}/${id}`;
@@ -92,7 +92,7 @@ export class Holder {
 		out.output({ kind: "asked", asker, id, use });
 	}
 
-	/** This node knows more of what is asked for: whoever asked too early need not ask again. */
+	/** Reevaluates deferred requests, so that their requesters need not retry. */
 	reconsider(out: RequestEffects, id: string): void {
 		for (const held of this.#held.values()) {
 			if (held.id !== id || held.verdict !== "later") continue;
@@ -101,7 +101,7 @@ export class Holder {
 		}
 	}
 
-	/** The organization has decided. What it has allowed it does not take back. */
+	/** Applies the organization's verdict. An approval cannot be revoked. */
 	judge(out: RequestEffects, asker: PeerId, id: string, verdict: Verdict): void {
 		const held = this.#held.get(`${asker}/${id}`);
 		if (held === undefined || held.verdict === "allow") return;
@@ -128,7 +128,10 @@ export class Holder {
 		}
 	}
 
-	/** Nobody there waits for an answer any more. @returns whether a person here was to decide */
+	/**
+	 * Drops a withdrawn request.
+	 * @returns whether it was awaiting an operator
+	 */
 	withdraw(asker: PeerId, id: string): boolean {
 		const key = `${asker}/${id}`;
 		const wasWaiting = this.#held.get(key)?.verdict === "ask";
@@ -136,7 +139,7 @@ export class Holder {
 		return wasWaiting;
 	}
 
-	/** The same, whoever asked. */
+	/** Drops this request for all requesters. */
 	withdrawAll(id: string): void {
 		for (const [key, held] of this.#held) if (held.id === id) this.#held.delete(key);
 	}
@@ -162,9 +165,9 @@ export class Holder {
 				if (this.#values.size >= KEPT_ANSWERS) this.#values.clear();
 				this.#values.set(held.id, answer);
 			}
-			// A value whose time has come is public. What is opened is for who asked alone.
+			// A beacon that is due is public. A decryption share goes only to the requester.
 			out.sendAll(use.kind === "value" && asker === this.#self.peer ? keyset.holders : [asker], answer);
-			// Repeated, it is judged once more, which costs little.
+			// A repeated request is judged again, which is cheap.
 			this.withdraw(asker, held.id);
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;

@@ -25,14 +25,14 @@ type StepEffects = Effects<KeyRequestMessage, never, RequestOutput, never>;
 
 export interface CurrentKey {
 	readonly keyset: Keyset;
-	/** Absent while this member holds none: it can ask all the same. */
+	/** Absent while this member has no share. It can still make requests. */
 	readonly share: KeyShare | undefined;
 }
 
-/** Requests are repeated: so soon after an answer, then ever more slowly. */
+/** The retry interval after an answer, and the limit of its backoff. */
 const REPEAT_FIRST_MS = 2_000;
 const REPEAT_MAX_MS = 30_000;
-/** How long a holder waits for the others to tell their parts of a value, before it asks for them. */
+/** How long a holder waits for pushed beacon shares before requesting them. */
 const UNASKED_MS = 200;
 
 export class KeyRequests {
@@ -58,8 +58,8 @@ export class KeyRequests {
 	}
 
 	/**
-	 * Asks the holders. Asking for the same again changes nothing.
-	 * @returns the request's id in hex, and what to do; nothing without a key
+	 * Sends a request to the holders. Repeating a pending request has no effect.
+	 * @returns the hex request id and the effects, which are empty without a key
 	 */
 	request(use: KeyUse): { readonly id: string; readonly effects: StepEffects } {
 		const id = toHex(useIdOf(use));
@@ -71,7 +71,7 @@ export class KeyRequests {
 			const told = use.kind === "value" ? this.#told.take(id) : [];
 			for (const { holder, part } of told) this.#receive(out, holder, part);
 			if (!this.#requests.has(id)) return;
-			// Holders want a value at about the same time, and each then tells all others its part.
+			// Holders need a beacon at about the same time, so each one pushes its share.
 			const tells = use.kind === "value" && key.share !== undefined;
 			request.ask(out, tells ? [this.#self.peer] : key.keyset.holders);
 			out.timer(id, tells ? UNASKED_MS : REPEAT_FIRST_MS);
@@ -79,32 +79,32 @@ export class KeyRequests {
 		return { id, effects };
 	}
 
-	/** Own requests under way. */
+	/** Returns the progress of this member's pending requests. */
 	progress(): RequestProgress[] {
 		return [...this.#requests.values()].map(({ request }) => request.progress());
 	}
 
-	/** Ends an own request. */
+	/** Withdraws one of this member's requests. */
 	withdraw(id: string): StepEffects {
 		return this.#step((out) => this.#end(out, id));
 	}
 
-	/** What a person here has to decide, from the oldest on. */
+	/** Returns the requests that await an operator, oldest first. */
 	waiting(): HeldRequest[] {
 		return this.#holder.waiting();
 	}
 
-	/** What this organization says to another's request. Whatever it allows must be on the disk before. */
+	/** Applies this organization's verdict on a request. An approval must already be persisted. */
 	judge(asker: PeerId, id: string, verdict: Verdict): StepEffects {
 		return this.#step((out) => this.#holder.judge(out, asker, id, verdict));
 	}
 
-	/** This node has learnt more about what is asked for: requests that it answered with "later" are judged again. */
+	/** Reevaluates the requests for this use that were deferred with "later". */
 	reconsider(use: KeyUse): StepEffects {
 		return this.#step((out) => this.#holder.reconsider(out, toHex(useIdOf(use))));
 	}
 
-	/** Tells the others of a signature that this node has. */
+	/** Sends a finished signature to other members. */
 	tell(members: readonly PeerId[], statement: Uint8Array, signature: Uint8Array): StepEffects {
 		const others = members.filter((peer) => peer !== this.#self.peer);
 		return this.#step((out) => out.sendAll(others, { kind: "signed", statement, signature }));
@@ -124,7 +124,7 @@ export class KeyRequests {
 		});
 	}
 
-	/** Carries a step out, and those that follow from what this node says to itself. */
+	/** Runs a step, and delivers this node's messages to itself. */
 	#step(act: (out: RequestEffects) => void): StepEffects {
 		const self = this.#self.peer;
 		const out: RequestEffects = new EffectCollector();
@@ -211,7 +211,7 @@ export class KeyRequests {
 		out.output({ kind: "signed", statement, signature });
 	}
 
-	/** Holders that a person has to answer for need not any more. */
+	/** Ends a request, and notifies the holders that have not answered. */
 	#end(out: RequestEffects, id: string): void {
 		const known = this.#requests.get(id);
 		if (known === undefined) return;

@@ -10,7 +10,7 @@ import { keyUseSchema, MAX_SUBJECT_BYTES } from "./uses.ts";
 
 const id = hashBytes;
 const index = z.int().min(1).max(MAX_MEMBERS);
-/** Each try at a signature takes new nonces. */
+/** Each signing attempt uses fresh nonces. */
 const attempt = z.int().min(0);
 
 export const commitmentSchema = z.strictObject({ index, hiding: bytes(32), binding: bytes(32) });
@@ -20,15 +20,15 @@ export const answerSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("element"), value: bytes(32), proof: bytes(64) }),
 ]);
 
-/** A holder's part. It is signed, so that a wrong one proves itself. */
+/** A holder's share of the result. It is signed, so an invalid one proves misbehavior. */
 export type Answer = z.infer<typeof answerSchema>;
 
 export const keyRequestMessageSchema = z.discriminatedUnion("kind", [
 	/** Repeated until it is answered. */
 	z.strictObject({ kind: z.literal("ask"), epoch: z.int().min(0), attempt, use: keyUseSchema }),
-	/** A holder agrees to sign, and tells its nonces' commitments. */
+	/** A holder agrees to sign, and sends its nonce commitments. */
 	z.strictObject({ kind: z.literal("commitment"), id, attempt, commitment: commitmentSchema }),
-	/** Whose commitments make the signature. */
+	/** The commitments of the chosen signers. */
 	z.strictObject({
 		kind: z.literal("sign"),
 		id,
@@ -43,12 +43,12 @@ export const keyRequestMessageSchema = z.discriminatedUnion("kind", [
 		answer: answerSchema,
 		signature: signatureBytes,
 	}),
-	/** A person there has to agree first. */
+	/** The holder is waiting for an operator's approval. */
 	z.strictObject({ kind: z.literal("waiting"), id }),
 	z.strictObject({ kind: z.literal("refusal"), id, code: z.string().max(64), reason: z.string().max(512) }),
-	/** Nobody needs to agree any more. */
+	/** The request is finished or withdrawn. */
 	z.strictObject({ kind: z.literal("withdrawal"), id }),
-	/** A statement with its signature, for everybody to keep. */
+	/** A signed statement, for every member to store. */
 	z.strictObject({
 		kind: z.literal("signed"),
 		statement: bytesUpTo(MAX_SUBJECT_BYTES),
@@ -65,7 +65,7 @@ export function encodeKeyRequestMessage(message: KeyRequestMessage): Uint8Array 
 	return encodeCanonical(message as never);
 }
 
-/** @throws AlthingError `threshold.malformed` when the bytes are no message of this protocol */
+/** @throws AlthingError `threshold.malformed` for an invalid message */
 export function decodeKeyRequestMessage(encoded: Uint8Array): KeyRequestMessage {
 	return decodeMessageOf("threshold", keyRequestMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }

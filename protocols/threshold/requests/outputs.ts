@@ -4,29 +4,29 @@ import type { EffectCollector } from "../../effects.ts";
 import type { KeyRequestMessage } from "./messages.ts";
 import type { KeyUse } from "./uses.ts";
 
-/** How far an own request has got. Ids are hex. */
+/** The progress of one of this member's requests. Ids are hex. */
 export interface RequestProgress {
 	readonly id: string;
 	readonly use: KeyUse;
 	/** Answers that are needed: the key's threshold. */
 	readonly needed: number;
 	readonly answered: readonly PeerId[];
-	/** Where a person has to agree first. */
+	/** The holders that are waiting for an operator's approval. */
 	readonly waiting: readonly PeerId[];
 	readonly refused: readonly { readonly peer: PeerId; readonly code: string; readonly reason: string }[];
 }
 
 export type RequestOutput =
-	/** A member asks for this organization's part: to be answered by `judge`. */
+	/** A member requests this organization's share. Respond with `judge`. */
 	| { readonly kind: "asked"; readonly asker: PeerId; readonly id: string; readonly use: KeyUse }
-	/** A member does not wait any more for what a person here was to decide. */
+	/** A request that awaited an operator was withdrawn. */
 	| { readonly kind: "withdrawn"; readonly asker: PeerId; readonly id: string }
 	| { readonly kind: "progress"; readonly progress: RequestProgress }
-	/** Of an own request: 64 bytes of a signature, or the 32 of a sealed key or a value. */
+	/** The result of this member's request: a 64-byte signature, or a 32-byte file key or beacon. */
 	| { readonly kind: "done"; readonly id: string; readonly result: Uint8Array }
 	/** Too few holders are left that could answer. */
 	| { readonly kind: "refused"; readonly progress: RequestProgress }
-	/** A statement that the federation signed, checked; whoever asked for it. */
+	/** A verified federation signature, requested by any member. */
 	| { readonly kind: "signed"; readonly statement: Uint8Array; readonly signature: Uint8Array };
 
 export type RequestEffects = EffectCollector<KeyRequestMessage, never, RequestOutput, never>;

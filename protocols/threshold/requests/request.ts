@@ -26,7 +26,7 @@ interface Answered {
 	readonly signature: Uint8Array;
 }
 
-/** Of a holder that agreed to sign, before others are asked to. */
+/** How often a silent signer is reminded before it is replaced. */
 const REMINDERS = 1;
 
 export class Request {
@@ -35,9 +35,9 @@ export class Request {
 	readonly #id: Uint8Array;
 	#keyset: Keyset;
 	#attempt = 0;
-	/** Of the present attempt, in the order of arrival. */
+	/** The current attempt's commitments, in order of arrival. */
 	readonly #commitments = new Map<PeerId, NonceCommitment>();
-	/** Once enough have agreed to sign: these do, in this attempt. */
+	/** The current attempt's signers, once enough holders have agreed. */
 	#signers: readonly NonceCommitment[] = [];
 	/** How often they were reminded. */
 	#reminders = 0;
@@ -45,9 +45,9 @@ export class Request {
 	readonly #asked = new Set<PeerId>();
 	readonly #waiting = new Set<PeerId>();
 	readonly #refused = new Map<PeerId, { readonly code: string; readonly reason: string }>();
-	/** They proved themselves wrong. */
+	/** The holders that sent an invalid answer. */
 	readonly #wrong = new Set<PeerId>();
-	/** They agreed to sign and did not: others go first. */
+	/** The holders that agreed to sign but did not. Others are preferred. */
 	readonly #slow = new Set<PeerId>();
 
 	constructor(use: KeyUse, keyset: Keyset) {
@@ -69,7 +69,9 @@ export class Request {
 		};
 	}
 
-	/** Asks those who have not answered yet; to be repeated, since messages get lost and holders restart. */
+	/**
+	 * Asks the holders that have not answered. Call it repeatedly, since messages get lost and holders restart.
+	 */
 	ask(out: RequestEffects, holders = this.#keyset.holders): void {
 		const { epoch } = this.#keyset;
 		const ask = { kind: "ask", epoch, attempt: this.#attempt, use: this.use } as const;
@@ -78,14 +80,14 @@ export class Request {
 		out.sendAll(asked, ask);
 	}
 
-	/** Who may still hold the request. */
+	/** Returns the holders that may still store the request. */
 	unanswered(): PeerId[] {
 		return this.#keyset.holders.filter(
 			(holder) => this.#asked.has(holder) && (this.use.kind === "signature" || !this.#answers.has(holder)),
 		);
 	}
 
-	/** Another epoch: shares of the one before do not fit together with its own. */
+	/** Restarts the request in a new epoch, because shares of different epochs do not combine. */
 	setKeyset(out: RequestEffects, keyset: Keyset): void {
 		if (keyset.epoch === this.#keyset.epoch) return;
 		this.#keyset = keyset;
@@ -96,7 +98,7 @@ export class Request {
 		this.#startAttempt(out);
 	}
 
-	/** Time has passed: who was to sign and has not is reminded, and then left out of the next attempt if there are others. */
+	/** Retries. A silent signer is reminded, then left out of the next attempt if others are available. */
 	repeat(out: RequestEffects): void {
 		if (this.#signers.length === 0) {
 			this.ask(out);
@@ -143,7 +145,7 @@ export class Request {
 		if (this.#signers.length === 0) this.#chooseSigners(out, false);
 	}
 
-	/** @returns the result, when this was the last answer that it needed */
+	/** Handles an answer, and returns the result if it was the last one needed. */
 	answer(out: RequestEffects, from: PeerId, message: MessageOf<"answer">): Uint8Array | undefined {
 		const { attempt, epoch, answer, signature } = message;
 		if (epoch !== this.#keyset.epoch || !this.#isHolder(from) || this.#answers.has(from)) return undefined;
@@ -195,7 +197,7 @@ export class Request {
 		return undefined;
 	}
 
-	/** Whether an answer is right; of a wrong one its sender is named, with proof if it signed it. */
+	/** Verifies an answer. An invalid one is reported as a fault, with proof if it was signed. */
 	#isRight(out: RequestEffects, from: PeerId, { answer, signature }: Answered): boolean {
 		const question = { keyset: this.#keyset, use: this.use, commitments: this.#signers };
 		const isSigned = isSignedAnswer(question, answer, from, signature);
@@ -206,7 +208,7 @@ export class Request {
 		return false;
 	}
 
-	/** @param withSlow those too that did not sign before: nobody else may be left */
+	/** @param withSlow also consider holders that failed to sign before, in case no others are left */
 	#chooseSigners(out: RequestEffects, withSlow: boolean): void {
 		const willing = [...this.#commitments].filter(([holder]) => withSlow || !this.#slow.has(holder));
 		willing.sort(([a], [b]) => Number(this.#slow.has(a)) - Number(this.#slow.has(b)));

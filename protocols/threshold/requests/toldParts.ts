@@ -3,7 +3,10 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { MessageOf } from "./messages.ts";
 
-/** Of one holder: about one for each job under way. The oldest goes first, and can still be asked for. */
+/**
+ * The number of shares kept per holder, about one per running job. The oldest is evicted first, and can still
+ * be requested.
+ */
 export const KEPT_PARTS = 32;
 
 export class ToldParts {
@@ -16,7 +19,7 @@ export class ToldParts {
 		if (parts.size > KEPT_PARTS) parts.delete(parts.keys().next().value as string);
 	}
 
-	/** Those of one value, which are then forgotten. */
+	/** Removes and returns the shares of one value. */
 	take(id: string): { readonly holder: PeerId; readonly part: MessageOf<"answer"> }[] {
 		return [...this.#parts].flatMap(([holder, parts]) => {
 			const part = parts.get(id);

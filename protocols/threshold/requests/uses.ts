@@ -11,15 +11,15 @@ export const MAX_SUBJECT_BYTES = 16 * 1024;
 export const capsuleSchema = z.strictObject({ element: bytes(32), second: bytes(32), proof: bytes(64) });
 
 export const keyUseSchema = z.discriminatedUnion("kind", [
-	/** One Ed25519 signature of the federation under a statement. */
+	/** The federation's Ed25519 signature on a statement. */
 	z.strictObject({ kind: z.literal("signature"), statement: bytesUpTo(MAX_SUBJECT_BYTES) }),
-	/** The key of something sealed to the federation. */
+	/** The key of a file encrypted to the federation. */
 	z.strictObject({
 		kind: z.literal("opening"),
 		description: bytesUpTo(MAX_SUBJECT_BYTES),
 		capsule: capsuleSchema,
 	}),
-	/** The one value of a name, with what it is for: holders know by that when its time has come. */
+	/** The VRF value of a name. The occasion lets holders determine when it is due. */
 	z.strictObject({ kind: z.literal("value"), name: hashBytes, occasion: bytesUpTo(1024) }),
 ]);
 
@@ -31,7 +31,7 @@ export const PURPOSE_OF: Readonly<Record<KeyUse["kind"], Purpose>> = {
 	value: "beacon",
 };
 
-/** 32 bytes that name what is asked for, whoever asks. */
+/** Returns a request's 32-byte id, which does not depend on the requester. */
 export function useIdOf(use: KeyUse): Uint8Array {
 	const what = use.kind === "value" ? { kind: use.kind, name: use.name } : use;
 	return hashFields("althing/threshold/use/1", encodeCanonical(what as never));
