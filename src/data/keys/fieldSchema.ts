@@ -18,7 +18,7 @@ const everyField = {
 		.optional()
 		.describe("Placeholder values that never match, such as `[0, 1900-01-01]`."),
 };
-const ignoreLeadingZeros = z.boolean().optional().describe("read 00123 as 123");
+const ignoreLeadingZeros = z.boolean().optional().describe("Reads 00123 as 123.");
 
 const singleFields = [
 	z.strictObject({
@@ -52,7 +52,9 @@ const singleFields = [
 		...everyField,
 	}),
 	z.strictObject({
-		kind: z.literal("date"),
+		kind: z
+			.literal("date")
+			.describe("A date with a four-digit year. 3.4.1980, 1980-04-03 and 19800403 are equal."),
 		order: z
 			.enum(["day_first", "month_first"])
 			.default("day_first")

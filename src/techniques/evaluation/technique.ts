@@ -55,7 +55,9 @@ export const evaluationJobSchema = queryJobSchema.omit({ query: true }).extend({
 	model: modelName.extend({ kind: z.literal("trained") }),
 	evaluation: z.strictObject({
 		against: modelName.optional().describe("A second model to compare it with."),
-		by: groupsSchema.optional(),
+		by: groupsSchema
+			.optional()
+			.describe("Also reports the metrics by group, for up to 64 categories or bins of one column."),
 		sites: z
 			.array(z.string().max(128).refine(isPeerId, "must be a peer ID"))
 			.max(MAX_SITES)

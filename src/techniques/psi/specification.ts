@@ -129,8 +129,12 @@ export const psiJobSchema = z
 						.describe(
 							"For a count or sum: each organization adds noise to the result that the other receives.",
 						),
-					epsilon: z.number().min(0.01).max(100),
-					delta: z.number().positive().max(1e-2),
+					epsilon: z
+						.number()
+						.min(0.01)
+						.max(100)
+						.describe("The epsilon of the differential privacy guarantee."),
+					delta: z.number().positive().max(1e-2).describe("The delta of the guarantee, such as 1e-6."),
 				}),
 				z.strictObject({
 					mechanism: z

@@ -129,16 +129,52 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 		maximumRecordsPerSite: statedRecordCap,
 	};
 	return z.discriminatedUnion("kind", [
-		z.strictObject({ kind: z.literal("count"), ...common }),
-		z.strictObject({ kind: z.literal("sum"), column: columnName, bounds: boundsSchema, ...common }),
-		z.strictObject({ kind: z.literal("mean"), column: columnName, bounds: boundsSchema, ...common }),
-		z.strictObject({ kind: z.literal("variance"), column: columnName, bounds: boundsSchema, ...common }),
-		z.strictObject({ kind: z.literal("histogram"), by: dimensionSchema, ...common }),
+		z.strictObject({ kind: z.literal("count").describe("The number of matching records."), ...common }),
 		z.strictObject({
-			kind: z.literal("quantiles"),
+			kind: z
+				.literal("sum")
+				.describe("The sum of a column. Intervals include rounding to 2^-22 of the bounds."),
 			column: columnName,
 			bounds: boundsSchema,
-			fractions: z.array(z.number().gt(0).lt(1)).min(1).max(100).default([0.25, 0.5, 0.75]),
+			...common,
+		}),
+		z.strictObject({
+			kind: z
+				.literal("mean")
+				.describe(
+					"The mean of a column, with Fieller's interval. It is `null` if the noisy count is below 5 standard errors.",
+				),
+			column: columnName,
+			bounds: boundsSchema,
+			...common,
+		}),
+		z.strictObject({
+			kind: z
+				.literal("variance")
+				.describe(
+					"The population variance of a column, with an approximate interval. It is `null` if the noisy count is below 10 standard errors.",
+				),
+			column: columnName,
+			bounds: boundsSchema,
+			...common,
+		}),
+		z.strictObject({
+			kind: z.literal("histogram").describe("The number of records in each cell."),
+			by: dimensionSchema,
+			...common,
+		}),
+		z.strictObject({
+			kind: z
+				.literal("quantiles")
+				.describe("Quantiles of a column. They are `null` if the noisy count is below 5 standard errors."),
+			column: columnName,
+			bounds: boundsSchema,
+			fractions: z
+				.array(z.number().gt(0).lt(1))
+				.min(1)
+				.max(100)
+				.default([0.25, 0.5, 0.75])
+				.describe("The quantiles to estimate, as fractions."),
 			levels: z
 				.int()
 				.min(1)
@@ -148,14 +184,14 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 			...common,
 		}),
 		z.strictObject({
-			kind: z.literal("topK"),
+			kind: z.literal("topK").describe("The most frequent categories."),
 			by: categoricalSchema,
 			k: z.int().min(1).max(1000).describe("The number of most frequent categories to return."),
 			...common,
 		}),
 		z
 			.strictObject({
-				kind: z.literal("contingencyTable"),
+				kind: z.literal("contingencyTable").describe("The number of records in each combination of cells."),
 				by: z.array(dimensionSchema).min(2).max(6),
 				...common,
 			})

@@ -45,7 +45,7 @@ import {
 } from "./rounds/treePlan.ts";
 import { encodeTreeState } from "./state/treeState.ts";
 
-/** Of a round's vector: 32 MiB. */
+/** The maximum length of a round's vector (32 MiB). */
 const MAX_COORDINATES = 2 ** 23;
 
 export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {

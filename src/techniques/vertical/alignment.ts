@@ -15,7 +15,7 @@ export const ALIGNMENT_LENGTH = 2 * WORDS;
 /** Most organizations whose squares fit. */
 export const MAX_FEDERATION = 127;
 
-/** What an organization adds to the sum: words of its digest and their squares. */
+/** Returns an organization's input to the sum: the words of its digest and their squares. */
 export function alignmentVector(digest: Uint8Array): Uint32Array {
 	const vector = new Uint32Array(ALIGNMENT_LENGTH);
 	for (let word = 0; word < WORDS; word++) {
@@ -28,8 +28,8 @@ export function alignmentVector(digest: Uint8Array): Uint32Array {
 }
 
 /**
- * Whether all digests that were summed are equal: n sum d^2 = (sum d)^2 holds for equal numbers
- * alone (Cauchy and Schwarz), so 252 bits are compared and none but their sums are seen.
+ * Whether all summed digests are equal. By the Cauchy-Schwarz inequality, n sum d^2 = (sum d)^2 holds only
+ * for equal numbers. This compares 252 bits and reveals only their sums.
  */
 export function areAligned(sum: Uint32Array, survivors: number): boolean {
 	for (let word = 0; word < WORDS; word++) {

@@ -54,7 +54,11 @@ export const verticalJobSchema = z.strictObject({
 		}),
 	]),
 	training: z.strictObject({
-		epochs: z.int().min(1).max(1000),
+		epochs: z
+			.int()
+			.min(1)
+			.max(1000)
+			.describe("The number of epochs. With noise, they share the privacy budget."),
 		batch: z
 			.int()
 			.min(2)
@@ -80,8 +84,8 @@ export const verticalJobSchema = z.strictObject({
 				.describe(
 					"Adds distributed noise at the cut layer under secure aggregation, and local noise to every gradient step.",
 				),
-			epsilon: z.number().min(0.01).max(1000),
-			delta: z.number().positive().max(1e-2),
+			epsilon: z.number().min(0.01).max(1000).describe("The epsilon of the differential privacy guarantee."),
+			delta: z.number().positive().max(1e-2).describe("The delta of the guarantee, such as 1e-6."),
 			activationNorm: norm.default(2).describe("The L2 bound on one record's activations at the cut layer."),
 			errorNorm: norm.default(1).describe("The L2 bound on one record's error at the cut layer."),
 			gradientNorm: norm

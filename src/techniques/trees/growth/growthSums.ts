@@ -9,7 +9,7 @@ import { type Draw, drawsOf, onGrid, type Step, stratified, sumOf, sumOfSquares 
 import type { Bud, TreeState } from "../state/treeState.ts";
 import type { Shape } from "./shape.ts";
 
-/** [cells, outputs + 1] from `start` on: residuals, and weight. */
+/** A [cells, outputs + 1] block of residuals and weights, which begins at `start`. */
 export interface Histogram {
 	readonly axis: Axis;
 	readonly start: number;
@@ -23,7 +23,10 @@ export interface MeasuredBud extends Bud {
 export interface GrowthSums extends Omit<Step, "next"> {
 	/** One for each stage. */
 	readonly growing: readonly Tree<MeasuredBud>[];
-	/** The tree that is through all stages. From `start` on: residuals, curvatures, and the number of records. */
+	/**
+	 * The tree that has passed all stages. Each leaf's residuals, curvatures and record count begin at its
+	 * `start`.
+	 */
 	readonly grown: Tree<{ readonly start: number }>;
 	/** What each kind of value is multiplied by in the vector. */
 	readonly units: Readonly<
@@ -31,7 +34,7 @@ export interface GrowthSums extends Omit<Step, "next"> {
 	>;
 }
 
-/** Shares of a round's budget, which add up to 1: of the leaves, and of all histograms together. */
+/** How a round's budget is divided between the leaves and the split histograms. The shares add up to 1. */
 const SHARES = { residual: 0.425, curvature: 0.05, records: 0.025, splitResidual: 0.425, splitWeight: 0.075 };
 
 export function growthSums(table: Table, shape: Shape, state: TreeState): GrowthSums {

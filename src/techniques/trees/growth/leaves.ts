@@ -1,7 +1,7 @@
 /** Computes the leaf values of a finished tree from its sums. */
 import { isBranch, type Leaf, leavesOf, type Tree } from "../model/treeModel.ts";
 
-/** Over the records of a leaf; residual and curvature by output. */
+/** Sums over a leaf's records, with one residual and curvature per output. */
 export interface LeafSums {
 	readonly residual: readonly number[];
 	readonly curvature: readonly number[];

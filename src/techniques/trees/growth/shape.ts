@@ -7,16 +7,19 @@ import { type StepSize, sumOf } from "../state/step.ts";
 export type BoostedTrees = Extract<TreeJob["model"], { kind: "boosted_trees" }>;
 
 export interface Shape {
-	/** A tree grows for one round in each stage: the most splits that it gets there. */
+	/** The maximum number of splits in each stage. A tree spends one round in each. */
 	readonly stages: readonly number[];
 	readonly leaves: number;
 	readonly columnsPerSplit: number;
-	/** Most edges of an ordered column that are tried for a split. */
+	/** The maximum number of edges of an ordered column that a split tries. */
 	readonly cuts: number;
 	readonly minimumLeafRecords: number;
 }
 
-/** Every cell has noise of its own, which adds up along a column: a few random edges tell more than all. */
+/**
+ * Each cell has its own noise, which accumulates along a column, so a few random edges give better splits
+ * than all.
+ */
 const CUTS_WITH_NOISE = 3;
 const COLUMNS_WITH_NOISE = 8;
 const DEPTH_BY_LEAF = 10;

@@ -72,7 +72,10 @@ function byValue({ cells }: Axis, mayBeMissing: boolean): number[][] {
 		: [present];
 }
 
-/** Categories by their mean residual, along which the best split lies (Fisher 1958); of the output with the largest. */
+/**
+ * Orders categories by mean residual, since the best split follows that order (Fisher 1958). It uses the
+ * output with the largest gain.
+ */
 function byResidual(histogram: Float64Array, width: number, damped: (weight: number) => number): number[] {
 	const cells = [...new Array(histogram.length / width).keys()];
 	const mean = (cell: number, k: number) =>

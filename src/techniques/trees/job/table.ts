@@ -8,11 +8,14 @@ import type { ResolvedTreeJob } from "./treeJob.ts";
 
 export interface OrderedColumn {
 	readonly kind: "ordered";
-	/** Most bins, that of missing values included. */
+	/** The maximum number of bins, including the one for missing values. */
 	readonly bins: number;
 	readonly bounds: Bounds;
 	readonly mayBeMissing: boolean;
-	/** Ascending float32 codes, or what they go by: a short proposal may ask for millions, so they are not listed here. */
+	/**
+	 * Ascending float32 codes, or the rule that generates them. A short job file could imply millions of edges,
+	 * so generated ones are not listed.
+	 */
 	readonly edges: readonly number[] | "bounds" | "quantiles";
 }
 
@@ -23,9 +26,9 @@ export interface Table {
 	readonly encoder: FeatureEncoder;
 	readonly columns: readonly Column[];
 	readonly task: Task;
-	/** Scores of a record: one, or one for each of more than two classes. */
+	/** The scores per record: one, or one per class if there are more than two. */
 	readonly outputs: number;
-	/** Of columns, by their places: those that the job names. */
+	/** The pairs of column indices that the job names. */
 	readonly namedPairs: readonly (readonly number[])[];
 	readonly hasNoise: boolean;
 }
@@ -97,7 +100,7 @@ function columnAt(
 	return { kind: "ordered", bins, bounds, mayBeMissing: inputs.fill !== undefined, edges: publicEdges ?? by };
 }
 
-/** Those of the values that can separate two records, as distinct ascending float32. */
+/** Returns the values that can separate two records, as distinct ascending float32 numbers. */
 export function edgesWithin([least, largest]: Bounds, values: readonly number[]): number[] {
 	return [...new Set(values.map(Math.fround))]
 		.filter((edge) => Number.isFinite(edge) && edge > Math.fround(least) && edge <= Math.fround(largest))

@@ -111,8 +111,8 @@ const samplingRate = z
 	.default(1)
 	.describe("The probability that a record is sampled for a round.");
 const noised = {
-	epsilon: z.number().min(0.01).max(100),
-	delta: z.number().positive().max(1e-2),
+	epsilon: z.number().min(0.01).max(100).describe("The epsilon of the differential privacy guarantee."),
+	delta: z.number().positive().max(1e-2).describe("The delta of the guarantee, such as 1e-6."),
 	clippingNorm: z
 		.number()
 		.min(0.05)
@@ -196,7 +196,7 @@ export type TreeJob = z.infer<typeof treeJobSchema>;
 export type ResolvedTreeJob = TreeJob & { data: { description: DatasetSchema } };
 
 /**
- * Rules between keys.
+ * Checks the rules that span several keys.
  * @param where names the job in errors
  * @throws AlthingError `job.invalid`
  */

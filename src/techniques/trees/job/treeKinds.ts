@@ -5,7 +5,9 @@
 import { TREE_KINDS } from "../../../learning/treeKinds.ts";
 import type { TreeJob } from "./treeJob.ts";
 
-/** Whether a checked job trains a model for tables on records that all organizations have in one shape. */
+/**
+ * Whether a validated job trains trees or an explainable boosting machine on horizontally partitioned data.
+ */
 export function isTreeJob<Spec extends { technique: string; model?: unknown }>(
 	spec: Spec,
 ): spec is Spec & TreeJob {

@@ -43,7 +43,10 @@ export interface Leaf {
 
 export interface Split {
 	readonly column: number;
-	/** By bin, 1 or 0. Of an ordered column the first bins go left, at least one; missing values go either way. */
+	/**
+	 * 1 or 0 for each bin. For an ordered column, a non-empty prefix of the bins goes left. Missing values can
+	 * go either way.
+	 */
 	readonly goesLeft: Uint8Array;
 }
 
@@ -58,7 +61,7 @@ export type Tree<End = Leaf> = Branch<End> | End;
 export interface TreeModel {
 	readonly kind: "explainable_boosting" | "boosted_trees";
 	readonly task: Task;
-	/** In the order of the data description. */
+	/** In the order of the schema. */
 	readonly bins: readonly ColumnBins[];
 	/** One for each output. */
 	readonly intercept: readonly number[];
@@ -120,7 +123,7 @@ export function cellOf(axes: readonly Axis[], bins: Uint16Array, offset: number)
 }
 
 /**
- * Adds what terms and trees say of each record to its scores.
+ * Adds the outputs of terms and trees to each record's scores.
  * @param bins [rows, columns]
  * @param scores [rows, outputs]
  */
@@ -144,7 +147,10 @@ export function addScores(
 		}
 }
 
-/** Turns the scores of one record into its prediction, in place: probabilities, or the value as it is. */
+/**
+ * Converts one record's scores to its prediction in place: probabilities, or the unchanged value for
+ * regression.
+ */
 export function applyLink(task: Task, scores: Float64Array): void {
 	if (task === "binary") scores[0] = 1 / (1 + Math.exp(-scores[0]!));
 	if (task !== "multiclass") return;

@@ -8,13 +8,13 @@ import { NEWTON_FACTOR, onGrid, type Step, type StepSize } from "../state/step.t
 import type { TreeState } from "../state/treeState.ts";
 
 export const CALIBRATION_SIZE: StepSize = { length: 5, touched: 5 };
-/** Of the job's rounds. */
+/** The share of the job's rounds used for calibration. */
 const SHARE = 0.05;
 /** With fewer records for each standard deviation of a round's noise, the fit would be mostly noise. */
 const MIN_SIGNAL_TO_NOISE = 100;
-/** Log-odds count up to so much. */
+/** The bound to which log-odds are clamped. */
 const MAX_SCORE = 4;
-/** Of the two sums of residuals and of the three of curvatures: their squares add up to 1. */
+/** The weights of the two residual sums and the three curvature sums. Their squares add up to 1. */
 const RESIDUAL_UNIT = Math.sqrt(0.41);
 const CURVATURE_UNIT = Math.sqrt(0.06);
 /** Added to the curvatures, in standard deviations of their noise. */

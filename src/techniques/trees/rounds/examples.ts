@@ -14,16 +14,16 @@ import { addScores, applyLink } from "../model/treeModel.ts";
 import { type Example, NEWTON_FACTOR, onGrid, type Step, sumOfSquares } from "../state/step.ts";
 import { decodeTree, type TreeState } from "../state/treeState.ts";
 
-/** Records with their bins and scores, which are kept from round to round as far as they stay the same. */
+/** Caches the bins and scores of a participant's records between rounds. */
 export class Examples {
 	readonly #table: Table;
 	readonly #records: Rows;
 	#edges: string | undefined;
 	#bins: Uint16Array = new Uint16Array();
 	readonly #scores: Float64Array;
-	/** That the scores include. */
+	/** The number of trees that the scores include. */
 	#trees = 0;
-	/** The last of them. It is not certified yet, and the job may go on with another in its place. */
+	/** The last included tree. It is not certified yet, so the job may replace it. */
 	#newest: Uint8Array = new Uint8Array();
 
 	constructor(table: Table, records: Rows) {
@@ -40,7 +40,7 @@ export class Examples {
 		return this.#records.rows;
 	}
 
-	/** Memory for so many records, beside the records themselves. */
+	/** Returns the cache's size in bytes for this many records. */
 	static bytesFor({ columns, outputs }: Table, rows: number): number {
 		return rows * (Uint16Array.BYTES_PER_ELEMENT * columns.length + Float64Array.BYTES_PER_ELEMENT * outputs);
 	}

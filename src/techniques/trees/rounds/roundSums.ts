@@ -44,7 +44,10 @@ export class RoundSums {
 			this.#figures[i]! += figure;
 	}
 
-	/** The three figures, to each of which a record adds 0 to 1, then the step's vector if there is a step. */
+	/**
+	 * Returns the three test metrics, to each of which a record adds 0 to 1, followed by the step's vector, if
+	 * any.
+	 */
 	result(): Float64Array {
 		if (!this.needsTraining) return this.#figures;
 		const vector = this.#step.vector(this.#histograms);

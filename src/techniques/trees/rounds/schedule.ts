@@ -52,7 +52,7 @@ export function largestStep(table: Table): StepSize {
 	};
 }
 
-/** Of the model when the job is over, at most. */
+/** Returns upper bounds on the size of the final model. */
 export function largestModel(table: Table): { readonly parameters: number; readonly stateBytes: number } {
 	const { spec, columns, outputs, namedPairs } = table;
 	const bins = columns.map((column) => column.bins);

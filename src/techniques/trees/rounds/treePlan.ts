@@ -36,30 +36,30 @@ export interface PartPlan {
 	readonly scale: number;
 	/** L2, in integer units. */
 	readonly sensitivity: number;
-	/** Both 0 without noise; sigma is that of one site, in integer units. */
+	/** Both are 0 without noise. Sigma is per participant, in integer units. */
 	readonly noiseMultiplier: number;
 	readonly sigmaLocal: number;
 }
 
 export interface TreePlan {
 	readonly step: PartPlan;
-	/** Of a point of the learning curve. */
+	/** The plan of one point of the learning curve. */
 	readonly evaluation: PartPlan;
 	/** Absent in jobs that were signed without `training.finalEvaluationShare`. */
 	readonly final?: FinalEvaluationPlan;
-	/** Of a site's coordinates before noise, in integer units. */
+	/** The bound on a participant's coordinates before noise, in integer units. */
 	readonly coordinateBound: number;
 	readonly report?: ReportPlan | undefined;
 }
 
 export const MODULUS_BITS = 32;
-/** Loss, score and number of the held-out records. */
+/** The number of test metrics: loss, score and record count. */
 export const FIGURES = 3;
 /** Of the ring's positive half, one half is for the sums and one for their noise. */
 const ROOM = 2 ** (MODULUS_BITS - 2);
 export const NOISE_TAIL = 12;
 const MAX_SCALE = 2 ** 16;
-/** What the proof about shares needs, and what the sampler covers. */
+/** The range of sigma that the proof for distributed noise and the sampler cover. */
 const MIN_SIGMA = 4;
 const MAX_SIGMA = 2 ** 22;
 /** Far more than floating point adds to a record's length, and to the rounding of a coordinate. */
@@ -114,7 +114,7 @@ function multipliersOf(spec: ResolvedTreeJob): readonly [step: number, evaluatio
 	return [both, both];
 }
 
-/** The finest integers at which the sums of so many records a site, and their noise, fit the ring. */
+/** Returns the finest integer scale at which the participants' sums and their noise fit the ring. */
 function planPart(
 	spec: ResolvedTreeJob,
 	who: Participation,
@@ -143,7 +143,7 @@ function planPart(
 	);
 }
 
-/** The promise has to hold with all that is charged to delta beside the accountant. */
+/** The guarantee must hold including everything that is charged to delta outside the accountant. */
 function requireRoomInDelta(spec: ResolvedTreeJob, plan: TreePlan, who: Participation): void {
 	const { privacy, training } = spec;
 	if (privacy.mechanism === "none") return;
@@ -171,7 +171,7 @@ function slackOfRound(
 	});
 }
 
-/** What a site charges before its contribution to a round leaves; nothing for a job without privacy. */
+/** Returns the charges due before a contribution leaves the node. A job without noise has none. */
 export function roundCharges(
 	spec: ResolvedTreeJob,
 	plan: TreePlan,
@@ -189,7 +189,7 @@ export function roundCharges(
 	];
 }
 
-/** All rounds together, for whoever decides whether the job fits a budget. */
+/** Returns the cost of all rounds, to check whether the job fits a budget. */
 export function totalCharges(spec: ResolvedTreeJob, plan: TreePlan): Omit<RoundCharge, "extraDelta">[] {
 	if (spec.privacy.mechanism === "none") return [];
 	const { rounds, finalEvaluationShare } = spec.training;
@@ -205,7 +205,7 @@ export function totalCharges(spec: ResolvedTreeJob, plan: TreePlan): Omit<RoundC
 	]);
 }
 
-/** Sampling records hides no organization. */
+/** Sampling records gives no amplification if the privacy unit is an organization. */
 function stepEvent(spec: ResolvedTreeJob, { step }: TreePlan): PrivacyEvent {
 	return roundEvent(protectsOrganizations(spec) ? 1 : spec.privacy.samplingRate, step.noiseMultiplier);
 }

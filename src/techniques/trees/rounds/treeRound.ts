@@ -16,14 +16,16 @@ import { encodeTreeState, type TreeState } from "../state/treeState.ts";
 import { evaluates, stepOf } from "./schedule.ts";
 import { FIGURES, MODULUS_BITS, type PartPlan, protectsOrganizations, type TreePlan } from "./treePlan.ts";
 
-/** With unit client nobody knows numbers of records: an organization's vector counts as that of so many. */
+/**
+ * With unit `client`, record counts are unknown, so each organization's vector counts as this many records.
+ */
 const RECORDS_OF_ORGANIZATION = 1000;
 
-/** Turns a site's exact sums into what it may send under masks. */
+/** Turns a participant's exact sums into its input to secure aggregation. */
 export class Contributor {
 	readonly #table: Table;
 	readonly #plan: TreePlan;
-	/** Of the figures and of the step; none without noise. */
+	/** The noise of the test metrics and of the step. Empty without noise. */
 	readonly #noise: readonly GaussianNoise[];
 
 	constructor(table: Table, plan: TreePlan) {

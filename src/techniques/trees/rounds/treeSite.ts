@@ -6,7 +6,7 @@ import { Examples } from "./examples.ts";
 import { RoundSums } from "./roundSums.ts";
 
 export class TreeSite {
-	/** What it keeps between rounds, beside the records. */
+	/** The memory kept between rounds, excluding the records. */
 	readonly bytes: number;
 	readonly #table: Table;
 	readonly #train: Examples;

@@ -6,23 +6,23 @@
 import { uniformIntegers } from "../../training/selection/publicDraw.ts";
 import type { TreeState } from "./treeState.ts";
 
-/** One training record, as the model stands. The arrays are reused for the next record. */
+/** One training record under the current model. The arrays are reused for the next record. */
 export interface Example {
 	/** Holds the record's bin in each column, from `offset` on. */
 	bins: Uint16Array;
 	offset: number;
-	/** As the site holds it: a class's place, or a scaled number. */
+	/** A class index, or a scaled number. */
 	label: number;
-	/** Of two classes: the log-odds. */
+	/** The log-odds, for two classes. */
 	score: number;
-	/** By output: label minus prediction. Of classes its L2 norm is at most 1. */
+	/** Label minus prediction, for each output. For classification, its L2 norm is at most 1. */
 	readonly residual: Float64Array;
 	/** By output: the second derivative of the loss, scaled to an L2 norm of at most 1. */
 	readonly curvature: Float64Array;
 }
 
 export interface Step {
-	/** That records are binned by, for each column. */
+	/** The bin edges of each column. */
 	readonly edges: readonly (readonly number[])[];
 	/** Values in all histograms together. */
 	readonly histogramLength: number;
@@ -37,11 +37,11 @@ export interface Step {
 	next(sum: Float64Array, deviation: number): TreeState;
 }
 
-/** Of the vectors of one kind of step, whatever the state. */
+/** Bounds on the vectors of one kind of step, in any state. */
 export interface StepSize {
-	/** Most coordinates. */
+	/** The maximum number of coordinates. */
 	readonly length: number;
-	/** Most coordinates that one record changes. */
+	/** The maximum number of coordinates that one record changes. */
 	readonly touched: number;
 }
 
@@ -67,7 +67,7 @@ export function sumOfSquares(values: ArrayLike<number>): number {
 	return sum;
 }
 
-/** Where each of consecutive parts starts, and last where they end. */
+/** Returns the start offset of each consecutive part, followed by the total length. */
 export function startsOf(lengths: readonly number[]): number[] {
 	const starts = [0];
 	for (const length of lengths) starts.push(starts.at(-1)! + length);
@@ -89,5 +89,8 @@ export function stratified(draw: Draw, count: number, below: number): number[] {
 	return Array.from({ length: count }, (_, i) => startOf(i) + draw(startOf(i + 1) - startOf(i)));
 }
 
-/** Residuals and curvatures are scaled to norms of at most 1: Newton's step is so many times their ratio. */
+/**
+ * Residuals and curvatures are scaled to norms of at most 1. The Newton step is their ratio times this
+ * factor.
+ */
 export const NEWTON_FACTOR = 4;

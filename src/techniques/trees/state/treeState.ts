@@ -27,7 +27,7 @@ export interface Candidate extends Split {
 	readonly gain: number;
 }
 
-/** What the first rounds have found of one column so far. */
+/** The measurements of one column so far. */
 export interface Surveyed {
 	readonly probes: readonly Probe[];
 	/** Over all those rounds: of each category, or of present and of missing values. */
@@ -39,7 +39,7 @@ export interface MovingTerm extends Term {
 	readonly velocity: Float64Array;
 }
 
-/** A leaf of a tree that still grows. */
+/** A leaf of a tree that is still growing. */
 export interface Bud {
 	/** No round has measured it yet. */
 	readonly isNew: boolean;
@@ -47,24 +47,24 @@ export interface Bud {
 }
 
 export interface TreeState {
-	/** Of all public draws. */
+	/** The seed of all public randomness. */
 	readonly seed: Uint8Array;
-	/** Sums applied so far: a void round is none. */
+	/** The number of sums applied so far. Void rounds do not count. */
 	readonly steps: number;
 	/** Empty once the bins are known. */
 	readonly survey: readonly Surveyed[];
 	readonly bins: readonly ColumnBins[];
-	/** The model says centre + spread x score: log-odds, or a label on the scale that sites hold it in. */
+	/** The model's output is centre + spread x score: log-odds, or a scaled label. */
 	readonly output: { readonly centre: number; readonly spread: number };
-	/** Records of a round for each standard deviation of its noise; 0 without noise. */
+	/** A round's record count divided by the standard deviation of its noise; 0 without noise. */
 	readonly signalToNoise: number;
 	/** Explainable boosting; the first has no axis and is the intercept. */
 	readonly terms: readonly MovingTerm[];
 	/** Moving average, for one output. */
 	readonly squaredGradient: number;
-	/** Of the rounds that search for pairs, so far. */
+	/** The sums accumulated by the search for pairs. */
 	readonly pairSums: Float64Array;
-	/** Boosted trees: the finished ones, encoded, since a round needs the newest alone. */
+	/** The finished trees. They stay encoded, because a round needs only the newest. */
 	readonly trees: readonly Uint8Array[];
 	readonly leafValues: number;
 	/** One after each stage, the youngest first. */
@@ -182,7 +182,10 @@ export function modelIn(encoded: Uint8Array, spec: ResolvedTreeJob): TreeModel {
 	};
 }
 
-/** What names and sizes a model, without decoding its trees. @throws AlthingError `training.bad_state` */
+/**
+ * Returns a model's hash and parameter count, without decoding its trees.
+ * @throws AlthingError `training.bad_state`
+ */
 export function summaryIn(encoded: Uint8Array): {
 	readonly hash: Uint8Array;
 	readonly parameterCount: number;

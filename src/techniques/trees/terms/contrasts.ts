@@ -11,7 +11,7 @@ export interface Contrasts {
 	readonly axes: readonly Axis[];
 	/** Each has a value for each cell. */
 	readonly values: readonly Float64Array[];
-	/** Of the training records by cell, as if the columns were independent. */
+	/** The share of the training records in each cell, assuming independent columns. */
 	readonly shares: Float64Array;
 }
 
@@ -19,8 +19,9 @@ export interface Contrasts {
 export const CONSTANT: Contrasts = { axes: [], values: [Float64Array.of(1)], shares: Float64Array.of(1) };
 
 /**
- * Of one column: up to `splits` random splits and one for missing values, or each category against the others. Of a
- * pair: their products, which leave alone what either column explains by itself.
+ * Returns a term's contrasts. For one column, these are up to `splits` random splits and one for missing
+ * values, or each category against the others. For a pair, they are the products, which exclude both main
+ * effects.
  */
 export function contrastsOf(
 	table: Table,

@@ -11,16 +11,16 @@ import { type Contrasts, contrastsOf, mostContrasts, normalized } from "./contra
 import { pairsSought } from "./pairSearch.ts";
 import { PAIR_CELLS, strengthOf, termsOf } from "./terms.ts";
 
-/** Of a single column, and along each column of a pair. */
+/** The number of random splits of a single column, and along each column of a pair. */
 const SPLITS = 6;
 const PAIR_SPLITS = 3;
 const MOMENTUM = 0.6;
-/** Of the moving average of squared gradients. */
+/** The decay of the moving average of squared gradients. */
 const GRADIENT_MEMORY = 0.7;
-/** Of a round's budget: what is spread over all terms alike, and about what the intercept gets. */
+/** The share of a round's budget spread evenly over the terms, and the intercept's approximate share. */
 const EVEN_SHARE = 0.25;
 const INTERCEPT_SHARE = 0.02;
-/** Of a step at learning rate 1: in log-odds, or in spreads of the label. */
+/** The length of a step at learning rate 1, in log-odds or in spreads of the label. */
 const STEP_LENGTH = { binary: 8, multiclass: 8, regression: 2 };
 /** How much the variance of all rounds' noise counts beside the squared gradient. */
 const NOISE_DAMPING = 3;

@@ -10,7 +10,7 @@ import { contrastSums } from "./contrastSums.ts";
 import { contrastsOf, mostContrasts, normalized } from "./contrasts.ts";
 import { flatTerm, strengthOf, termsOf } from "./terms.ts";
 
-/** Pairs are made of so many of the strongest columns. */
+/** Candidate pairs are formed from this many of the strongest columns. */
 const CANDIDATE_COLUMNS = 24;
 const CELLS = 3;
 /** Shares of the job's rounds: before the search, and with noise for it. */

@@ -8,7 +8,10 @@ import type { MovingTerm, TreeState } from "../state/treeState.ts";
 /** Along each column of a pair, beside the cell for the rest. */
 export const PAIR_CELLS = 16;
 
-/** A term that says nothing yet. @param columns none for the intercept, one, or a pair */
+/**
+ * Returns a term whose scores are all zero.
+ * @param columns none for the intercept, one, or a pair
+ */
 export function flatTerm(
 	{ outputs }: Table,
 	bins: readonly ColumnBins[],

@@ -17,7 +17,11 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 		classes: data.shape.classes.max(16).describe("The 2 to 16 classes of the submitter's label."),
 	}),
 	model: z.strictObject({
-		kind: z.literal("boosted_trees"),
+		kind: z
+			.literal("boosted_trees")
+			.describe(
+				"Each organization boosts trees on its own columns. Numbers and dates split at 32 even steps between their bounds, and at finer steps near zero. Each schema may take at most 64 KiB.",
+			),
 		trees: z.int().min(1).max(100).default(25).describe("The number of trees that each organization trains."),
 		depth: z.int().min(1).max(4).default(2).describe("The maximum depth of a tree."),
 		minimumLeafRecords: z
@@ -57,7 +61,7 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 			.min(0.1)
 			.max(24)
 			.describe("The privacy loss of a row at any one organization, over the whole job."),
-		delta: z.number().min(1e-10).max(1e-2),
+		delta: z.number().min(1e-10).max(1e-2).describe("The delta of the guarantee, such as 1e-6."),
 		labelEpsilon: z
 			.number()
 			.min(0.05)
