@@ -27,7 +27,7 @@ export async function exportWarnings(
 	].map(printable);
 }
 
-/** An export is the same at every organization, so it cannot know how one organization writes its file. */
+/** An export is identical at every organization, so it cannot reflect one organization's file formats. */
 async function localFormatWarnings(node: RpcClient, job: string): Promise<string[]> {
 	const { formats, stated } = (await datasetOf(node, job)) ?? {};
 	const known = formats ?? [stated ?? {}, ...Object.values(stated?.formats ?? {})];

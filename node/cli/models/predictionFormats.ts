@@ -33,7 +33,7 @@ export async function predictionFormats(
 	return overriding({ ...common, formats }, given);
 }
 
-/** Undefined where this node has the model but not the dataset. */
+/** Returns the job's dataset, or undefined if this node has the model but not the dataset. */
 export async function datasetOf(node: RpcClient, job: string): Promise<DatasetDetail | undefined> {
 	try {
 		const { spec } = await node.call("job.show", { job });

@@ -47,7 +47,9 @@ export function printPredictions(request: Request, personal: boolean): Promise<v
 	});
 }
 
-/** One object for each record. Every value is a text, empty for a missing one, as in a CSV file. */
+/**
+ * Prints one JSON object per record. As in a CSV file, every value is a string, and a missing value is empty.
+ */
 export function printInputs(request: Request): Promise<void> {
 	return withModelRows(request, async ({ blocks, schema }) => {
 		const columns = columnsOf(schema.features);
@@ -94,7 +96,7 @@ async function* inCalls({ blocks }: CheckedRows, perCall: number): AsyncIterable
 	if (waiting.length > 0) yield waiting;
 }
 
-/** One document. Its `classes` follow its `outputs`, so they wait in memory, as indices. */
+/** Prints one JSON document. `classes` comes after `outputs`, so the classes are buffered as indices. */
 async function printJson(answers: AsyncIterable<Predictions>, out: Output): Promise<void> {
 	const classNumbers = new Map<string | number, number>();
 	const numberOf = (name: string | number) =>

@@ -32,9 +32,9 @@ export interface CheckedRows {
 }
 
 /**
- * Checks every row of a file, then lets `use` read them. So a bad row is found before the first one is answered.
- * @param path `-` for standard input. The file is as it would be registered, with or without its label; or has rows
- *   without a header, in the schema's order; or is JSON, `[[...], ...]` or `[{column: value}, ...]`
+ * Validates every row of a file before `use` reads them, so that a bad row is found before any output.
+ * @param path a data file (with or without its label), headerless rows in the schema's order, or JSON
+ *   (`[[...], ...]` or `[{column: value}, ...]`); `-` for standard input
  * @throws AlthingError `usage.invalid_file`, `usage.unreadable_file`, `usage.file_too_large`, `data.*`
  */
 export function withRows<T>(
@@ -197,7 +197,9 @@ function parseJson(text: string, path: string): PredictedRow[] {
 	return value;
 }
 
-/** JSON rows as the RPC takes them, which knows no formats: its texts and missing-value codes are read here. */
+/**
+ * Applies the stated formats and missing-value codes to JSON rows, because the RPC method does not know them.
+ */
 function asStated(rows: PredictedRow[], { features }: DatasetSchema, stated: StatedFormats): PredictedRow[] {
 	const columns = columnsOf(features);
 	const formats = formatsByColumn(

@@ -54,9 +54,10 @@ function modelOf(job: JobDetail): VerticalTreesModel {
 }
 
 /**
- * @param number of the part, from 1
- * @param path of a file like the one that was registered, with or without its label
- * @throws AlthingError `usage.invalid`, `data.*` for a file that does not fit the part's description
+ * Scores a file with one organization's trees.
+ * @param number the part's number, from 1
+ * @param path a file in the registered format, with or without its label
+ * @throws AlthingError `usage.invalid`, or `data.*` if the file does not match the part's schema
  */
 export async function scoreFile(
 	job: JobDetail,
@@ -92,8 +93,8 @@ export async function scoreFile(
 }
 
 /**
- * Keys are compared as in the job: one that cannot be read, or that several records of a file have, matches none.
- * @param paths of what {@link scoreFile} gave, one for each part
+ * Joins the parts' scores by key, normalized as in the job. Unreadable and duplicate keys match nothing.
+ * @param paths one output of {@link scoreFile} per part
  * @throws AlthingError `usage.invalid`, `usage.invalid_file`, `usage.unreadable_file`
  */
 export async function predictFromScores(

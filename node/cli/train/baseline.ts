@@ -51,8 +51,9 @@ export function againstMajority(
 }
 
 /**
- * A warning for a model that predicts one class for random inputs all over the schema. Its held-out accuracy can beat
- * the majority's share all the same, where many records are equal and so are held out together. Reads no record.
+ * Returns a warning if the model predicts one class for random inputs across the whole schema. Such a model
+ * can still beat the majority baseline on the test set if many identical records fall into it together. Reads
+ * no record.
  */
 export async function constantWarning(
 	client: RpcClient,

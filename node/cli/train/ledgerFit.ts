@@ -21,13 +21,13 @@ import { accountedDelta } from "../../../src/privacy/slack.ts";
 import { planLocally } from "../../../src/techniques/queries/local.ts";
 import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
 
-/** What the ledger may state for a command, and by which rule. */
+/** The epsilon that the ledger may report for a command, and the filter that computes it. */
 export interface Allowance {
-	/** Of the whole command. */
+	/** The total epsilon of the command. */
 	readonly epsilon: number;
-	/** Of the dataset's account. */
+	/** The limits of the dataset's account. */
 	readonly filter: FilterLimits;
-	/** What the command releases from every record before it trains. */
+	/** The releases that the command makes from every record before training. */
 	readonly before: readonly PrivacyEvent[];
 }
 

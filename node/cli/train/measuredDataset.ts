@@ -26,7 +26,10 @@ import { charging, check, isBySize, type Prepared, READING, type Run } from "./r
 import { askDeclarations, openColumns, tooFewRecords, undeclaredColumns } from "./smallTable.ts";
 import { publicSize, sharesOf, trainingJob } from "./trainingJob.ts";
 
-/** With noise of this many standard deviations on every count, the model is about as large as it can get. */
+/**
+ * With counts this many standard deviations too high, the estimated schema yields about the largest possible
+ * model.
+ */
 const LUCKY_SIGMAS = 3;
 const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
 
@@ -141,7 +144,7 @@ function formatsFor(
 	);
 }
 
-/** Findings of the same shape that hold no value or bound of the records. */
+/** Returns findings of the same shape that contain no value or bound from the records. */
 function anonymous(findings: Findings): Findings {
 	return new Map(
 		[...findings].map(([column, found]): [string, Declaration] => {
@@ -217,7 +220,10 @@ function noFeatures(): AlthingError {
 	);
 }
 
-/** Refuses what would fail at registration, after the charge. @throws AlthingError `train.bad_declaration`, `data.*` */
+/**
+ * Rejects, before the charge, a file that would later fail registration.
+ * @throws AlthingError `train.bad_declaration`, `data.*`
+ */
 function requireUsable(plan: MeasuringPlan, tallies: FileTallies): void {
 	const { label } = plan;
 	const { rows, readable, columns } = tallies;

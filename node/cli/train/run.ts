@@ -31,7 +31,7 @@ export interface Prepared {
 /** A long timeout for calls that read the whole file. */
 export const READING = { timeoutMs: 86_400_000 };
 
-/** Whether fewer categories, or reading in passes, may overcome a refusal. */
+/** Whether fewer categories or streaming might overcome a refusal. */
 export function isBySize(error: unknown): boolean {
 	return error instanceof AlthingError && BY_SIZE.test(error.code);
 }
@@ -56,7 +56,7 @@ export async function charging<Answer>(
 	});
 }
 
-/** Codes that come before a step's charge. A query is charged before it reads the file. */
+/** Error codes that occur before a step's charge. A query is charged before it reads the file. */
 const REFUSALS = {
 	description: /^(?:data|budget)\./,
 	size: /^(?:query|budget|policy)\./,

@@ -24,14 +24,14 @@ export interface OpenColumn {
 	readonly kind: "number" | "date" | "category" | "yes-no";
 }
 
-/** A finding that needs luck of this many standard deviations counts as one that fails. */
+/** A finding must hold with counts this many standard deviations off to count as reliable. */
 const CAUTION_SIGMAS = -2;
 /** Share of the records whose class may be too rare to be selected. */
 const MAX_UNSELECTED_LABELS = 0.01;
 const MAX_NUMERIC_CLASSES = 20;
 const MIN_ROWS_OF_ROW_NUMBERS = 20;
 
-/** The columns to declare before the measurement is worth its budget; none where it can go ahead. */
+/** Returns the columns that must be declared before schema estimation is worth its budget. */
 export function openColumns(plan: MeasuringPlan, tallies: FileTallies): OpenColumn[] {
 	const expected = rehearseColumns(plan, tallies, CAUTION_SIGMAS);
 	const undeclared = undeclaredColumns(plan, tallies);
@@ -59,7 +59,7 @@ function isLabelFound(
 	return rows - columns.get(name)!.countOf(label.classes) <= MAX_UNSELECTED_LABELS * rows;
 }
 
-/** Without identifiers and row numbers. */
+/** Returns the undeclared columns, excluding identifiers and row numbers. */
 export function undeclaredColumns({ label }: MeasuringPlan, { columns }: FileTallies): OpenColumn[] {
 	return [...columns].flatMap(([name, tally]): OpenColumn[] => {
 		if (name === label) return [{ name, kind: isQuantity(tally) ? "number" : "category" }];
@@ -170,7 +170,10 @@ export async function tooFewRecords(
 	);
 }
 
-/** The header, the declarations and the suggested kinds: no value, bound or count of the records. */
+/**
+ * Builds a schema template from the header, declarations and suggested kinds. It contains no value, bound or
+ * count from the records.
+ */
 function templateOf(name: string, plan: MeasuringPlan, tallies: FileTallies): string {
 	const kinds = new Map(undeclaredColumns(plan, tallies).map((column) => [column.name, column.kind]));
 	const columns = [...new Set(plan.header)].map((column): ColumnChoice => {
@@ -195,7 +198,9 @@ function templateOf(name: string, plan: MeasuringPlan, tallies: FileTallies): st
 	return `${note}${proposalText({ name, label, columns })}`;
 }
 
-/** Never replaces a file that somebody may have filled in. @returns its path */
+/**
+ * Writes a new file and returns its path. It never overwrites a template that the user may have filled in.
+ */
 async function writeOnce(stem: string, text: string): Promise<string> {
 	for (let number = 1; ; number++) {
 		const path = `${stem}${number === 1 ? "" : `-${number}`}.schema.yaml`;

@@ -39,7 +39,7 @@ export interface Trained extends ShownMetrics {
 	/** The parts of the command's epsilon. */
 	readonly epsilon: Readonly<Run["spent"]>;
 	readonly delta: number;
-	/** What all releases from these records have cost by the ledger, and its limit. */
+	/** The ledger's total epsilon for these records, and its limit. */
 	readonly budget: { readonly spent: number; readonly limit: number };
 	/** Share of the most frequent class, with noise. */
 	readonly majorityAccuracy?: number | undefined;
@@ -67,7 +67,7 @@ export async function train(
 	}
 }
 
-/** An error that also says what was charged before it. */
+/** Adds the privacy budget spent so far to an error's message. */
 export function withCost(
 	error: unknown,
 	spent: Run["spent"] = { description: 0, size: 0, training: 0 },
@@ -153,7 +153,7 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 	};
 }
 
-/** The dataset to train on: one that the file is registered as already, or a new one. */
+/** Returns the dataset to train on, reusing the file's registration if one matches. */
 async function prepare(run: Run): Promise<Prepared> {
 	const { client, path, options } = run;
 	const given = options.description === undefined ? undefined : await namedDescription(options.description);
@@ -219,7 +219,7 @@ async function opened(run: Run, dataset: string, schema: DatasetSchema): Promise
 	return prepared;
 }
 
-/** What an earlier registration decides in place of this command's flags. */
+/** Returns warnings for settings of an earlier registration that override this command's flags. */
 function reuseWarnings(dataset: string, { ignore = [] }: DatasetSchema, options: TrainOptions): string[] {
 	const isAsked = (name: string): boolean =>
 		options.description !== undefined || options.ignore?.map(normalText).includes(name) === true;
@@ -265,7 +265,7 @@ function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean {
 	);
 }
 
-/** A dataset name after the file's. */
+/** Returns an unused dataset name derived from the file name. */
 function freeName(path: string, taken: ReadonlySet<string>): string {
 	const plain = basename(path)
 		.replace(/(?:\.[a-z]+)+$/i, "")

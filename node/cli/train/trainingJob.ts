@@ -25,7 +25,7 @@ export interface Shares {
 	readonly training: Privacy;
 }
 
-/** What a job is sized by. */
+/** The record counts used to size a job. */
 export interface Size {
 	/** An estimate of the number of records. */
 	readonly rows: number;
@@ -72,10 +72,12 @@ export function publicSize(publicTrainingRows: number): Size {
 }
 
 /**
- * The size by counts with Laplace noise. The bound is of all records, because equal records go to the same part and may
- * all be training records, and it is rounded up as the node rounds its own.
- * @param counts noisy, of disjoint cells that cover all records
- * @param publicTrainingRows the node's figure: used where it is a declared capacity, or with probability below 1e-6
+ * Estimates the size from counts with Laplace noise. The bound covers all records, because identical records
+ * fall on the same side of the train/test split and may all be training records. It is rounded up as the node
+ * rounds its own.
+ * @param counts noisy counts of disjoint cells that cover all records
+ * @param publicTrainingRows the node's public count, used if it is a declared capacity, and otherwise with
+ *   probability below 1e-6
  */
 export function sizeFrom(counts: readonly number[], epsilon: number, publicTrainingRows: number): Size {
 	const rows = Math.max(
@@ -88,7 +90,7 @@ export function sizeFrom(counts: readonly number[], epsilon: number, publicTrain
 	return { rows, maxTrainingRows: Math.max(roundedCount(Math.ceil(rows + margin)), publicTrainingRows) };
 }
 
-/** What a job is made for. */
+/** The inputs from which a job is built. */
 interface Terms {
 	/** The training's share of the command's epsilon and delta. */
 	readonly privacy: Privacy;
