@@ -1,4 +1,4 @@
-# Althing node; docs/containers.md says how to run it. From the project's root:
+# Container image for an Althing node (docs/how-to/deploy.md). Build it from the repository root:
 #
 #   docker build -f configs/Dockerfile -t althing .
 
@@ -8,8 +8,8 @@ ARG BASE_IMAGE=docker.io/library/node:24-bookworm-slim
 FROM ${BASE_IMAGE} AS build
 WORKDIR /build
 COPY . .
-# Not `npm ci`: the lock may lack other platforms' optional binaries. Install scripts stay off.
-# Left out: ONNX Runtime for other platforms, and the package's own Node.js.
+# Avoid `npm ci`: the lockfile may lack optional binaries for other platforms. Install scripts are disabled.
+# The image omits the bundled Node.js and the ONNX Runtime binaries for other platforms.
 RUN npm pkg delete optionalDependencies \
 	&& npm install --ignore-scripts --no-audit --no-fund \
 	&& find node_modules/onnxruntime-node/bin -type f ! -path "*/linux/$(node -p process.arch)/*" -delete \
@@ -25,7 +25,7 @@ RUN groupadd --gid 10001 althing \
 	&& install -d -m 0700 -o althing -g althing /data \
 	&& ln -s /app/node_modules/althing/bin/althing.mjs /usr/local/bin/althing
 COPY --from=build /app /app
-# By number: Kubernetes cannot check runAsNonRoot against a name.
+# Use a numeric ID, because Kubernetes cannot check runAsNonRoot against a name.
 USER 10001:10001
 ENV NODE_ENV=production ALTHING_DATA_DIR=/data
 VOLUME /data

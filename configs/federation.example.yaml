@@ -1,32 +1,32 @@
-# Rules of a federation, as its founder proposes them:
+# Example rules for a new federation. See docs/how-to/membership-and-keys.md.
 #
 #   althing federation create demo --rules federation.example.yaml
 #
-# They become part of the founding charter, and no command changes them later, apart from
-# those of the threshold key. Every key may be left out.
+# The rules become part of the founding charter. Only the threshold key's rules can be changed later. All keys
+# are optional.
 
-# Share of the members assumed to be malicious or broken at once: f = floor(fraction * n).
-# At 0.2, f is 0 below five members; four members withstand one at 0.25.
-# A decision takes floor((n + f) / 2) + 1 signatures.
+# Fraction of members that may be Byzantine (malicious or faulty) at the same time: f = floor(fraction * n).
+# At 0.2, f is 0 with fewer than five members. At 0.25, four members tolerate one fault.
+# A quorum is floor((n + f) / 2) + 1 signatures.
 assumedCorruptFraction: 0.2
-# No job begins with fewer participants than this.
+# Minimum number of participants to start a job.
 minimumCohort: 3
-# Share of a round's participants that must survive for its sum to be opened.
+# Fraction of a round's participants that must remain for its sum to be revealed.
 minimumSurvivorFraction: 0.8
 privacyFloor:
-  # Largest epsilon and delta that a job may spend of one data set.
+  # Maximum epsilon and delta that one job may spend on a dataset.
   maximumEpsilon: 8
   maximumDelta: 1.0e-5
   requireDifferentialPrivacy: true
-  # Jobs that reveal anything exactly, such as which records are common: allow (the default),
-  # require_approval (by a person at every participant) or refuse.
+  # How to treat jobs that reveal exact results, such as a PSI intersection: allow (the default),
+  # require_approval (manual approval at every participant) or refuse.
   # exactDisclosures: require_approval
 dataRequirements:
-  # Records that a participant must bring.
+  # Minimum number of records per participant.
   minimumRecords: 100
-# The key that members hold together (docs/keys.md).
+# The federation's threshold key (docs/explanation/threshold-cryptography.md).
 thresholdKey:
-  # Days after which all shares of it are renewed.
+  # Days between refreshes of the key shares.
   refreshDays: 30
-  # Members that can use it together; without this line a quorum less those assumed to be malicious.
+  # Number of members needed to use the key. Default: the quorum size minus f.
   # threshold: 3

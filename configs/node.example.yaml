@@ -1,17 +1,17 @@
 # yaml-language-server: $schema=./node.schema.json
-# Configuration of one Althing node. Every key but organization.name may be left out; the
-# values below are the defaults unless a comment says otherwise. `althing init` writes a
-# short one of these into the data directory.
+# Example node configuration. Only organization.name is required, and the values shown are the defaults unless
+# a comment says otherwise. `althing init` writes a minimal node.yaml to the data directory.
+# See docs/reference/configuration.md for all keys.
 
 organization:
-  name: Example Hospital # no default: as other members see you
-  characteristics: {} # what jobs may select participants by, e.g. { region: north, size: medium }
+  name: Example Hospital # required; shown to other members
+  characteristics: {} # attributes for participant selection, e.g. { region: north, size: medium }
 
 network:
   listen:
     - /ip4/0.0.0.0/tcp/4001
   announce: [] # e.g. [/dns4/althing.example.org/tcp/4001] behind a port forward
-  bootstrap: [] # any members' addresses, e.g. [/dns4/node.example.net/tcp/4001]
+  bootstrap: [] # addresses of any members, e.g. [/dns4/node.example.net/tcp/4001]
   limits:
     maximumPayloadMiB: 128
     payloadsInMemory: 8
@@ -26,8 +26,8 @@ network:
     listen: [] # e.g. [/ip4/0.0.0.0/tcp/4002/ws]
 
 rpc:
-  http: # default: only the unix socket in the data directory
-    host: 127.0.0.1 # anything but loopback needs tls
+  http: # off by default: the node listens only on the Unix socket in the data directory
+    host: 127.0.0.1 # any address other than loopback requires tls
     port: 7420
     # tls:
     #   certificate: /etc/althing/tls/fullchain.pem
@@ -36,27 +36,27 @@ rpc:
 log:
   level: info # fatal, error, warn, info, debug, trace, silent
 
-# What your organization accepts, whatever the other members decide.
+# Your organization's own limits. They apply regardless of what other members decide.
 policy:
   maximumEpsilon: 10
   maximumDelta: 1.0e-6
   techniques: [federated_learning, query, differential_privacy, vertical_learning, secure_mpc]
   dataSets: all # or a list of names
   maximumParameters: 30000000
-  maximumMemoryMiB: 4096 # of one job, worked out from its model and data
+  maximumMemoryMiB: 4096 # per job, estimated from its model and data
   autoApproveJobs: false
   autoApproveMembers: false
 
-# Privacy budget a data set gets when it is added.
+# Default privacy budget for a newly registered dataset.
 budgets:
   epsilon: 10
   delta: 1.0e-5
 
 data:
-  streaming: # data sets larger than memory
-    thresholdMiB: 256 # data files from this size on are read in passes
-    batchMemoryMiB: 512 # of one job, for the batches of rounds to come
-    engineMemoryMiB: 512 # of the engine that reads, for one pass
+  streaming: # for datasets that do not fit in memory
+    thresholdMiB: 256 # files of this size or larger are streamed
+    batchMemoryMiB: 512 # per job, for the batches of upcoming rounds
+    engineMemoryMiB: 512 # for the query engine, per pass over the data
     engineThreads: 1
 
 training:
@@ -64,9 +64,9 @@ training:
   threads: 1
 
 jobs:
-  running: 100 # at the same time; further ones are queued and start by themselves
-  taskSeconds: 300 # longest that one task of a job may take a worker thread
-  drainSeconds: 0 # how long a stop waits for the rounds in flight
+  running: 100 # maximum number of concurrent jobs; the rest wait in a queue
+  taskSeconds: 300 # time limit for one task on a worker thread
+  drainSeconds: 0 # how long shutdown waits for rounds in progress
 
 health:
   host: 127.0.0.1

@@ -1,20 +1,23 @@
-# A laboratory has measurements of the same patients as the hospital that submits this job, which has their diagnoses.
-# Each registers its own columns with a key column, under one name:
+# Two-party vertical logistic regression with homomorphic encryption. The hospital that submits the job holds
+# the diagnoses, and a laboratory holds measurements of the same patients. Each organization registers its own
+# columns and a key column under the same dataset name.
+# See docs/how-to/vertical-learning.md.
 #
-#   althing data add patients ours.csv --description ours.yaml     (see docs/encryption.md)
+#   althing data add patients ours.csv --schema ours.yaml
+#   althing job submit configs/jobs/breast-cancer-encrypted.yaml
 
 name: breast-cancer-encrypted
 technique: homomorphic_encryption
 data:
   set: patients
-  records: 500 # so many at least must be common to both, by key
-  # from: [PEER, PEER] # where more than two organizations take part: the submitter and the laboratory
+  records: 500 # minimum size of the intersection
+  # from: [PEER, PEER] # the submitter and the laboratory, if the job has more than two participants
 keys:
-  fields: [{ kind: text }] # capitals, accents, spaces and punctuation do not count
+  fields: [{ kind: text }] # ignores case, accents, spaces and punctuation
 model:
-  kind: logistic_regression # tells the second class of the submitter's description
+  kind: logistic_regression # predicts the second class in the submitter's schema
 training:
   steps: 100
   batch: 256
 privacy:
-  mechanism: none # each learns the exact gradients of its own columns
+  mechanism: none # each party learns the exact gradients for its own columns

@@ -1,16 +1,19 @@
-# Three organizations have different measurements of the same patients, and the one that submits
-# this job has their diagnoses. Each registers its own columns with a key column, under one name:
+# Vertical federated learning with a split model. Three organizations hold different measurements of the same
+# patients, and the submitter holds the diagnoses. Each organization registers its own columns and a key
+# column under the same dataset name.
+# See docs/how-to/vertical-learning.md.
 #
-#   althing data add patients ours.csv --description ours.yaml     (see docs/vertical.md)
+#   althing data add patients ours.csv --schema ours.yaml
+#   althing job submit configs/jobs/breast-cancer-vertical.yaml
 
 name: breast-cancer-vertical
 technique: vertical_learning
 data:
   set: patients
-  records: 500 # so many at least must be common to all, by key
-  classes: [benign, malignant] # as in the submitter's own description
+  records: 500 # minimum size of the intersection
+  classes: [benign, malignant] # must match the submitter's schema
 keys:
-  fields: [{ kind: text }] # capitals, accents, spaces and punctuation do not count
+  fields: [{ kind: text }] # ignores case, accents, spaces and punctuation
 model:
   kind: split_logistic_regression # or split_network
 training:
@@ -18,11 +21,11 @@ training:
   batch: 64
   learningRate: 1
 privacy:
-  mechanism: distributed_gaussian # noise at the cut, in shares under the masks
-  epsilon: 8 # of each record, over the whole job
+  mechanism: distributed_gaussian # noise is added at the cut layer, before secure aggregation
+  epsilon: 8 # per record, for the whole job
   delta: 1.0e-6
-  activationNorm: 1 # L2 bound of what a record sends through the cut
-  errorNorm: 1 # L2 bound of what comes back for it
-  gradientNorm: 1 # L2 bound of its gradient in an own part
+  activationNorm: 1 # L2 bound on a record's activations at the cut layer
+  errorNorm: 1 # L2 bound on the error that is propagated back for a record
+  gradientNorm: 1 # L2 bound on a record's gradient in an organization's part of the model
 aggregation:
   minimumSurvivors: 3

@@ -1,28 +1,31 @@
-# Benign and malignant breast tumours from measurements of cell nuclei (569 records).
-# The testnet trains this job with --data breast-cancer; it works as well with
-# `althing job submit` where every organization has registered a data set named breast-cancer.
-# Step size, momentum and clipping norm were chosen by trying them on this public set. On
-# data of your own such trials cost privacy: choose from a public set that resembles it.
+# Classifies breast tumors as benign or malignant from measurements of cell nuclei (569 records). The job
+# trains with DP-SGD and secure aggregation. To run it in your own federation, register a dataset named
+# breast-cancer at every organization and use `althing job submit`.
+# The learning rate, momentum and clipping norm were tuned on this public dataset. Tuning on private data
+# costs privacy, so tune on a similar public dataset or use `althing tune`.
+# See docs/how-to/write-a-job.md.
+#
+#   npx althing testnet --data breast-cancer
 
 name: breast-cancer
 technique: federated_learning
 data:
-  set: breast-cancer # described in the built-in catalog
+  set: breast-cancer # its schema is in the built-in catalog
 model:
   kind: logistic_regression
 training:
-  algorithm: fedsgd # one summed gradient a round
+  algorithm: fedsgd # one aggregated gradient per round
   rounds: 30
   serverLearningRate: 0.5
   momentum: 0.9
-  # A public number, so that nobody's record count is told: 0.5 of the 364 training records of the testnet.
+  # A public estimate, so that no record count is revealed: 0.5 x the testnet's 364 training records.
   expectedBatch: 182
   evaluateEveryRounds: 1
 privacy:
-  mechanism: distributed_gaussian # noise in shares under the masks
-  epsilon: 8 # spent over all rounds together, for each record
+  mechanism: distributed_gaussian # each participant adds part of the noise before secure aggregation
+  epsilon: 8 # per record, for the whole job
   delta: 1.0e-6
-  clippingNorm: 2 # L2 bound of one record's gradient
-  samplingRate: 0.5 # probability with which a record joins a round
+  clippingNorm: 2 # L2 bound on each per-example gradient
+  samplingRate: 0.5 # probability that a record is sampled in a round
 aggregation:
-  phaseTimeoutMs: 5000 # how long a phase waits for those who are silent
+  phaseTimeoutMs: 5000 # how long each phase waits for unresponsive participants

@@ -1,28 +1,31 @@
-# Handwritten digits of 8x8 grey values (1,797 records, 10 classes).
-# The testnet trains this job with --data digits-8x8; it works as well with
-# `althing job submit` where every organization has registered a data set named digits-8x8.
-# Step size, momentum and clipping norm were chosen by trying them on this public set. On
-# data of your own such trials cost privacy: choose from a public set that resembles it.
+# Classifies 8x8 grayscale images of handwritten digits (1,797 records, 10 classes). The job trains with
+# DP-SGD and secure aggregation. To run it in your own federation, register a dataset named digits-8x8 at
+# every organization and use `althing job submit`.
+# The learning rate, momentum and clipping norm were tuned on this public dataset. Tuning on private data
+# costs privacy, so tune on a similar public dataset or use `althing tune`.
+# See docs/how-to/write-a-job.md.
+#
+#   npx althing testnet --data digits-8x8
 
 name: digits-8x8
 technique: federated_learning
 data:
-  set: digits-8x8 # described in the built-in catalog
+  set: digits-8x8 # its schema is in the built-in catalog
 model:
   kind: softmax_regression
 training:
-  algorithm: fedsgd # one summed gradient a round
+  algorithm: fedsgd # one aggregated gradient per round
   rounds: 30
   serverLearningRate: 2
   momentum: 0.7
-  # A public number, so that nobody's record count is told: 0.5 of the 1,150 training records that five sites have between them in the testnet.
+  # A public estimate, so that no record count is revealed: 0.5 x the testnet's 1,150 training records.
   expectedBatch: 575
   evaluateEveryRounds: 1
 privacy:
-  mechanism: distributed_gaussian # noise in shares under the masks
-  epsilon: 8 # spent over all rounds together, for each record
+  mechanism: distributed_gaussian # each participant adds part of the noise before secure aggregation
+  epsilon: 8 # per record, for the whole job
   delta: 1.0e-6
-  clippingNorm: 2 # L2 bound of one record's gradient
-  samplingRate: 0.5 # probability with which a record joins a round
+  clippingNorm: 2 # L2 bound on each per-example gradient
+  samplingRate: 0.5 # probability that a record is sampled in a round
 aggregation:
-  phaseTimeoutMs: 5000 # how long a phase waits for those who are silent
+  phaseTimeoutMs: 5000 # how long each phase waits for unresponsive participants

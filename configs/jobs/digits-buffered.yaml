@@ -1,6 +1,9 @@
-# The digits again, in buffered asynchronous rounds: every site trains at its own pace, and a round takes the
-# first three contributions that are ready. One that was trained from an older model counts less, by
-# 1 / sqrt(1 + the rounds it missed); one that missed more than four is thrown away and trained anew.
+# Buffered asynchronous training. Participants train at their own pace, and each round aggregates the first
+# three updates that are ready. A stale update is weighted by 1 / sqrt(1 + missed rounds). An update that
+# missed more than four rounds is discarded and recomputed.
+# See docs/explanation/large-federations.md#buffered-asynchronous-rounds.
+#
+#   npx althing testnet --job configs/jobs/digits-buffered.yaml
 
 name: digits-buffered
 technique: federated_learning
@@ -16,11 +19,11 @@ training:
   rounds: 40
   serverLearningRate: 1.5
   momentum: 0.5
-  # For three contributions: 0.5 of the 690 training records that three of five sites have in the testnet.
+  # 0.5 x the 690 training records that three of the testnet's five nodes hold.
   expectedBatch: 345
 privacy:
   mechanism: distributed_gaussian
-  epsilon: 8 # as if every site were in every round; a site is charged for the rounds that took what it made
+  epsilon: 8 # assumes participation in every round; a node is charged only for rounds that use its update
   delta: 1.0e-6
   clippingNorm: 2
   samplingRate: 0.5

@@ -1,6 +1,10 @@
-# Handwritten digits, with every site's vector shown to all participants and their coordinate median taken:
-# up to one of five sites may send what it likes. No secure aggregation of updates; only the evaluation is
-# still summed under masks. For federations whose charter permits jobs without differential privacy.
+# Byzantine-robust training with plaintext aggregation. Every participant sees every update and computes the
+# coordinate-wise median, which tolerates one malicious participant in five. Only the evaluation uses secure
+# aggregation. The charter must allow jobs without differential privacy.
+# See docs/explanation/byzantine-robustness.md#plaintext-aggregation.
+#
+#   npx althing testnet --job configs/jobs/digits-clear.yaml
+
 name: digits-clear
 technique: federated_learning
 data:

@@ -1,5 +1,9 @@
-# Scanned digits with two common models: after the joint rounds every organization trains the one that
-# fits its records best. Both are summed under the same masks, so nobody learns who chose which.
+# Clustered federated learning with two global models. After the joint rounds, each participant trains the
+# model that fits its data best. Both models share one secure aggregation, which hides each participant's
+# choice.
+# See docs/explanation/non-iid-data.md.
+#
+#   npx althing testnet --job configs/jobs/digits-clustered.yaml
 
 name: digits-clustered
 technique: federated_learning
@@ -21,4 +25,4 @@ personalization:
   clusters: 2
   jointRounds: 5
 robustness:
-  mode: none # said, because clusters cannot have the enforced bound that jobs have otherwise
+  mode: none # clustering does not support the default norm bound

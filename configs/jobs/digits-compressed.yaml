@@ -1,12 +1,14 @@
-# Handwritten digits of 8x8 grey values, in private, with a fifth of the bytes: updates are rotated, so that
-# few bits are enough for each coordinate, and half of the coordinates are sent in a round, the same at
-# all sites. How many bits a coordinate takes follows from the noise and the number of organizations.
-# The testnet runs it with --job configs/jobs/digits-compressed.yaml.
+# DP-SGD with compressed updates, at about a fifth of the bytes. A random rotation lets each coordinate fit in
+# a few bits, and all participants send the same half of the coordinates in each round. The bit width depends
+# on the noise and the number of participants.
+# See docs/explanation/large-federations.md#compression.
+#
+#   npx althing testnet --job configs/jobs/digits-compressed.yaml
 
 name: digits-compressed
 technique: federated_learning
 data:
-  set: digits-8x8 # described in the built-in catalog
+  set: digits-8x8 # its schema is in the built-in catalog
 model:
   kind: softmax_regression
 training:
@@ -14,17 +16,17 @@ training:
   rounds: 30
   serverLearningRate: 2
   momentum: 0.7
-  expectedBatch: 575 # 0.5 of the 1,150 training records that five sites have between them in the testnet
+  expectedBatch: 575 # 0.5 x the testnet's 1,150 training records
   evaluateEveryRounds: 1
 privacy:
   mechanism: distributed_gaussian
   epsilon: 8
   delta: 1.0e-6
-  clippingNorm: 2 # bounds the whole gradient, sent or not
+  clippingNorm: 2 # bounds the whole gradient, including coordinates that are not sent
   samplingRate: 0.5
 compression:
   rotation: hadamard
-  coordinates: random # drawn from public randomness for each round
+  coordinates: random # chosen from public randomness in each round
   share: 0.5
 aggregation:
   phaseTimeoutMs: 5000

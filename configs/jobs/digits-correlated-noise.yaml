@@ -1,6 +1,9 @@
-# Scanned digits of 8x8 grey values without secret sampling (DP-FTRL): each record takes part in one
-# round of every eight, known to its site alone but claimed as no protection, and the noise of
-# one round is largely taken back by the next ones.
+# DP-FTRL, which uses correlated noise instead of amplification by sampling. Each record is used once every
+# eight rounds. Only its own node knows when, but the guarantee does not rely on that. Later rounds cancel
+# most of the noise of earlier ones.
+# See docs/explanation/differential-privacy.md.
+#
+#   npx althing testnet --job configs/jobs/digits-correlated-noise.yaml
 
 name: digits-correlated-noise
 technique: federated_learning
@@ -10,10 +13,10 @@ model:
   kind: softmax_regression
 training:
   algorithm: fedsgd
-  rounds: 32 # four cycles: each record takes part four times
+  rounds: 32 # four cycles, so each record is used four times
   serverLearningRate: 1
   momentum: 0.9
-  expectedBatch: 180 # an eighth of about 1,150 training records, and some room
+  expectedBatch: 180 # an eighth of about 1,150 training records, plus a margin
   evaluateEveryRounds: 8
 privacy:
   mechanism: distributed_gaussian
@@ -21,4 +24,4 @@ privacy:
   delta: 1.0e-6
   clippingNorm: 1
   correlation: banded # or tree
-  minimumSeparation: 8 # rounds from one use of a record to its next
+  minimumSeparation: 8 # rounds between two uses of a record

@@ -1,6 +1,9 @@
-# Scanned digits: a common model with differential privacy for each record, and beside it a personal model
-# at every organization, trained on its own records without noise and pulled towards the common one.
-# Nothing that is released depends on the personal model, so it costs no budget; it must stay where it is.
+# Personalization with Ditto. The global model has record-level differential privacy. Each organization also
+# trains a personal model on its own data, without noise and regularized toward the global model. No release
+# depends on the personal model, so it costs no budget, but it must not leave the organization.
+# See docs/explanation/non-iid-data.md.
+#
+#   npx althing testnet --job configs/jobs/digits-ditto-private.yaml
 
 name: digits-ditto-private
 technique: federated_learning
@@ -14,7 +17,7 @@ training:
   serverLearningRate: 2
   momentum: 0.7
   expectedBatch: 575
-  localLearningRate: 0.5 # of the personal model
+  localLearningRate: 0.5 # for the personal model
   localBatch: 32
 privacy:
   mechanism: distributed_gaussian

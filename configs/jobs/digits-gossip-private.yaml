@@ -1,8 +1,9 @@
-# Handwritten digits without a coordinator and without a common model, private towards the
-# neighbours: every model that leaves a node carries that site's own noise, paid for before it
-# leaves. The testnet runs it: npm run testnet -- --job THIS FILE
-# Noise that each site adds all by itself costs much more accuracy than noise in shares under
-# masks, which needs a coordinator's sum (digits-8x8.yaml).
+# Gossip learning with differential privacy, without a coordinator or a global model. Each node adds its own
+# noise and charges its budget before it sends a model to its neighbors. This costs much more accuracy than
+# distributed differential privacy, which requires secure aggregation (digits-8x8.yaml).
+# See docs/reference/experimental.md#gossip.
+#
+#   npx althing testnet --job configs/jobs/digits-gossip-private.yaml
 
 name: digits-gossip-private
 technique: federated_learning
@@ -13,15 +14,15 @@ model:
 training:
   schedule: gossip
   gossip:
-    degree: 4 # neighbours of a node, even
+    degree: 4 # neighbors per node; must be even
   algorithm: fedavg
   rounds: 20
   localEpochs: 1
   localLearningRate: 4
-  localBatch: 300 # a public number, above what any one site samples: samplingRate x its records, and some room
+  localBatch: 300 # public; set it above samplingRate x the largest participant's record count
 privacy:
   mechanism: site_gaussian
-  epsilon: 8 # of all models that a site releases, together, for each of its records
+  epsilon: 8 # per record, for all models that a node releases
   delta: 1.0e-6
   clippingNorm: 1
   samplingRate: 0.5

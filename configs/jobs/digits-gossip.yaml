@@ -1,8 +1,9 @@
-# Handwritten digits without a coordinator and without a common model: every node averages with
-# its neighbours on a sparse random graph. The testnet runs it: npm run testnet -- --job THIS FILE
-# There are no masks in gossip, so neighbours see each other's models. Here without differential
-# privacy, which the charter has to allow (requireDifferentialPrivacy: false, technique none);
-# digits-gossip-private.yaml is the same with each site's own noise.
+# Gossip learning, without a coordinator or a global model. Each node averages its model with its neighbors on
+# a sparse random graph. Gossip has no secure aggregation, so neighbors see each other's models. The charter
+# must allow jobs without differential privacy. For a version with noise, use digits-gossip-private.yaml.
+# See docs/reference/experimental.md#gossip.
+#
+#   npx althing testnet --job configs/jobs/digits-gossip.yaml
 
 name: digits-gossip
 technique: federated_learning
@@ -13,7 +14,7 @@ model:
 training:
   schedule: gossip
   gossip:
-    degree: 4 # neighbours of a node, even
+    degree: 4 # neighbors per node; must be even
   algorithm: fedavg
   rounds: 30
   localEpochs: 2
@@ -22,5 +23,5 @@ training:
 privacy:
   mechanism: none
 aggregation:
-  phaseTimeoutMs: 5000 # how long an exchange waits for neighbours that are silent
-  updateNormBound: 10 # of one round's local training
+  phaseTimeoutMs: 5000 # how long an exchange waits for unresponsive neighbors
+  updateNormBound: 10 # bounds the update from one round of local training

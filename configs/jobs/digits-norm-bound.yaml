@@ -1,6 +1,8 @@
-# Scanned digits of 8x8 grey values, without differential privacy but with every organization's update held
-# to a public bound: what is longer is left out of the sum, and its sender of the job. For federations
-# whose charter allows jobs without differential privacy.
+# FedAvg with an enforced norm bound. An update that exceeds the public bound is dropped, and its sender is
+# excluded from the job. The charter must allow jobs without differential privacy.
+# See docs/explanation/byzantine-robustness.md#norm-bounding.
+#
+#   npx althing testnet --job configs/jobs/digits-norm-bound.yaml
 
 name: digits-norm-bound
 technique: federated_learning
@@ -18,7 +20,7 @@ training:
 privacy:
   mechanism: none
 aggregation:
-  updateNormBound: 5 # of the first round; then it follows what was sent
+  updateNormBound: 5 # initial bound; later rounds adapt it to the updates
 robustness:
   mode: norm_bound
   clientMomentum: 0.5

@@ -1,6 +1,9 @@
-# Scanned digits of 8x8 grey values with epsilon for each organization's whole part in the job, not for
-# each record. Hiding one organization among few takes so much noise that little is learned: this
-# is for federations of hundreds. Here it shows how the job is written.
+# Client-level differential privacy, which protects an organization's entire contribution instead of one
+# record. It is meant for federations with hundreds of members. With only a few, the noise is so large that
+# the model learns little, so this file only shows the syntax.
+# See docs/explanation/differential-privacy.md.
+#
+#   npx althing testnet --job configs/jobs/digits-organizations.yaml
 
 name: digits-organizations
 technique: federated_learning
@@ -20,4 +23,4 @@ privacy:
   unit: client
   epsilon: 8
   delta: 1.0e-6
-  clippingNorm: 0.5 # L2 bound of an organization's update
+  clippingNorm: 0.5 # L2 bound on an organization's update

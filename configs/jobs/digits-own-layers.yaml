@@ -1,5 +1,9 @@
-# Scanned digits with the last layer kept at every organization (FedPer): it is in no sum, and what is
-# summed is smaller for it. fedrep trains the own layer first, fedbn keeps normalization layers instead.
+# Personalization with FedPer. Each organization keeps its last layer local, which also makes the aggregated
+# update smaller. With fedrep, the local layer is trained first. With fedbn, the normalization layers stay
+# local instead.
+# See docs/explanation/non-iid-data.md.
+#
+#   npx althing testnet --job configs/jobs/digits-own-layers.yaml
 
 name: digits-own-layers
 technique: federated_learning

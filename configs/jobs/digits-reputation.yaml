@@ -1,8 +1,11 @@
-# Digits without noise, but with reputation: every update is held to a public length, and who has pulled against
-# the common model for rounds, or ahead of it, is left out of the mean (docs/robustness.md). To see it, with an
-# organization that sends the opposite of its update, within the bound, or four times as long:
-#   npm run testnet -- --nodes 7 --job configs/jobs/digits-reputation.yaml --attack bit-flip
-#   npm run testnet -- --nodes 7 --job configs/jobs/digits-reputation.yaml --attack sign-flip
+# Byzantine-robust training with reputation scores, without differential privacy. Updates must satisfy a
+# public norm bound. A participant whose updates keep pulling against the global model, or ahead of it, is
+# left out of the mean. The commands below add an attacker that negates its update, either within the bound
+# (bit-flip) or scaled by four (sign-flip).
+# See docs/explanation/byzantine-robustness.md#reputation.
+#
+#   npx althing testnet --nodes 7 --job configs/jobs/digits-reputation.yaml --attack bit-flip
+#   npx althing testnet --nodes 7 --job configs/jobs/digits-reputation.yaml --attack sign-flip
 
 name: digits-reputation
 technique: federated_learning
@@ -19,8 +22,8 @@ training:
 privacy:
   mechanism: none
 aggregation:
-  updateNormBound: 4 # of the first round; then it follows what was sent
+  updateNormBound: 4 # initial bound; later rounds adapt it to the updates
 robustness:
   mode: reputation
-  attackers: 2 # of seven: f, below half of the participants
+  attackers: 2 # f, here out of seven; must be less than half of the participants
   clientMomentum: 0.8

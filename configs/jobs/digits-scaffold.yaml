@@ -1,7 +1,9 @@
-# Scanned digits at organizations whose records differ, without differential privacy: control variates keep
-# many local steps from drifting towards each organization's own mix of digits, and every organization
-# gets a model of its own beside the common one. For federations whose charter allows jobs without
+# SCAFFOLD for non-IID data. Control variates keep local training from drifting toward each organization's own
+# label distribution. Ditto adds a personal model for each organization. The charter must allow jobs without
 # differential privacy.
+# See docs/explanation/non-iid-data.md.
+#
+#   npx althing testnet --job configs/jobs/digits-scaffold.yaml
 
 name: digits-scaffold
 technique: federated_learning
@@ -11,7 +13,7 @@ model:
   kind: multilayer_perceptron
   hidden: [32]
 training:
-  algorithm: scaffold # fedavg, fedprox and fednova take the same keys
+  algorithm: scaffold # fedavg, fedprox and fednova accept the same keys
   rounds: 20
   localEpochs: 3
   localBatch: 32
@@ -19,6 +21,6 @@ training:
 privacy:
   mechanism: none
 personalization:
-  method: ditto # never leaves its organization: althing model export JOB --personal
+  method: ditto # the personal model stays local; export it with `althing model export JOB --personal`
   weight: 0.1
   epochs: 2

@@ -1,6 +1,10 @@
-# Handwritten digits, with updates that nobody sees: sites share them among all, who work out on shares which four lie
-# nearest to each other, and open the mean of these. One of five sites may send what it likes. For federations whose
-# charter permits jobs without differential privacy.
+# Multi-Krum under MPC. The participants secret-share their updates, select the four that are closest to one
+# another, and reveal their mean. This tolerates one malicious participant in five without revealing
+# individual updates. The charter must allow jobs without differential privacy.
+# See docs/explanation/byzantine-robustness.md#robust-aggregation-under-mpc.
+#
+#   npx althing testnet --job configs/jobs/digits-secret-sharing.yaml
+
 name: digits-secret-sharing
 technique: federated_learning
 data:

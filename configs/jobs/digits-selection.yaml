@@ -1,6 +1,9 @@
-# The digits again, with three of the participants in each round's sum, whoever was asked least often before.
-# Four are asked and the first three inputs count, so that a slow site holds nobody up. Who is asked follows
-# from the certified beacon of the round before: every participant computes it, and no coordinator has a say.
+# Client selection. Each round invites the four participants that were selected least often and aggregates the
+# first three updates, so one straggler does not delay it. Every participant computes the selection from the
+# previous round's certified beacon. The coordinator has no say in it.
+# See docs/explanation/large-federations.md#client-selection.
+#
+#   npx althing testnet --job configs/jobs/digits-selection.yaml
 
 name: digits-selection
 technique: federated_learning
@@ -13,11 +16,11 @@ training:
   rounds: 30
   serverLearningRate: 2
   momentum: 0.7
-  # For three sites: 0.5 of the 690 training records that three of five have in the testnet.
+  # 0.5 x the 690 training records that three of the testnet's five nodes hold.
   expectedBatch: 345
 privacy:
   mechanism: distributed_gaussian
-  epsilon: 8 # as if every site were in every round: that it is not is no secret, and is not counted on
+  epsilon: 8 # assumes participation in every round: the selection is public, so it does not amplify privacy
   delta: 1.0e-6
   clippingNorm: 2
   samplingRate: 0.5

@@ -1,9 +1,10 @@
-# Scanned digits of 8x8 grey values, summed in cohorts: three of four organizations each, where twelve take part.
-# Every cohort has a session and a coordinator of its own, and the cohorts' sums are added along a tree that
-# everybody checks. Each cohort's sum can be seen by itself, so its noise is made for one cohort: with so few
-# organizations that costs accuracy and gains nothing; it is made for more than one session can hold.
+# Hierarchical secure aggregation. Twelve participants form three cohorts of four, each with its own session
+# and coordinator. The cohort sums are added along a tree that all participants verify. Each cohort's sum is
+# visible, so the noise is calibrated for one cohort. At this size that only costs accuracy: use cohorts when
+# a federation is too large for one session.
+# See docs/explanation/large-federations.md#cohort-trees.
 #
-#   npm run testnet -- --nodes 12 --job configs/jobs/digits-tree.yaml
+#   npx althing testnet --nodes 12 --job configs/jobs/digits-tree.yaml
 
 name: digits-tree
 technique: federated_learning
@@ -16,7 +17,7 @@ training:
   rounds: 20
   serverLearningRate: 2
   momentum: 0.7
-  expectedBatch: 575 # 0.5 of the 1,150 training records of all together in the testnet
+  expectedBatch: 575 # 0.5 x the testnet's 1,150 training records
 privacy:
   mechanism: distributed_gaussian
   epsilon: 8
@@ -24,5 +25,5 @@ privacy:
   clippingNorm: 2
   samplingRate: 0.5
 aggregation:
-  cohortSize: 4 # at least; the beacon deals
+  cohortSize: 4 # minimum size; the beacon assigns participants to cohorts
   phaseTimeoutMs: 5000

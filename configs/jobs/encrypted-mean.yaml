@@ -1,6 +1,8 @@
-# The mean of one column over all organizations' records, added up under a key that none of them holds: from two
-# organizations on, and nobody sees another's numbers even if all others put theirs together.
-# `althing job submit configs/jobs/encrypted-mean.yaml`; docs/encryption.md has more.
+# A differentially private mean, summed with homomorphic encryption under a key that no single party holds. It
+# works with two or more organizations, and an input stays encrypted even if all other parties collude.
+# See docs/how-to/mpc.md#compute-sums-without-an-honest-majority.
+#
+#   althing job submit configs/jobs/encrypted-mean.yaml
 
 name: encrypted-mean
 technique: homomorphic_encryption

@@ -1,13 +1,16 @@
-# Which of three organizations has the largest mean of a column: nobody learns any mean, not even of the largest.
-# `althing job submit configs/jobs/garbled-largest-site.yaml`; docs/mpc.md has all programs and their keys.
+# Finds which of three organizations has the largest mean with garbled circuits. No mean is revealed, not even
+# the largest.
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/garbled-largest-site.yaml
 
 name: garbled-largest-site
 technique: secure_mpc
 protocol: garbled_circuits
 data:
-  set: breast-cancer # described in the built-in catalog
+  set: breast-cancer # its schema is in the built-in catalog
 program:
   name: largest_site
-  compared: { measure: mean, column: area_mean, bounds: [100, 2500] } # from what is publicly known
+  compared: { measure: mean, column: area_mean, bounds: [100, 2500] } # use public knowledge, not the data
 privacy:
-  mechanism: none # an exact answer: the charter and everybody's policy must allow it
+  mechanism: none # the result is exact, so the charter and every participant's policy must allow it

@@ -1,16 +1,19 @@
-# The median of a column over the records of two organizations; nobody learns another value, or how many records there are.
-# `althing job submit configs/jobs/garbled-median.yaml`; docs/mpc.md has all programs and their keys.
+# Computes the median of a column across two organizations with garbled circuits. No other value and no record
+# count is revealed.
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/garbled-median.yaml
 
 name: garbled-median
 technique: secure_mpc
 protocol: garbled_circuits
 data:
-  set: breast-cancer # described in the built-in catalog
-  # from: [PEER, PEER] # in a federation of three: the two with records; the third one computes with them
+  set: breast-cancer # its schema is in the built-in catalog
+  # from: [PEER, PEER] # with three members: the two data holders; the third only computes
 program:
   name: median
   column: area_mean
-  bounds: [100, 2500] # from what is publicly known
+  bounds: [100, 2500] # use public knowledge, not the data
   recordsPerSite: 500 # at least the public size of the larger dataset
 privacy:
-  mechanism: none # an exact answer: the charter and everybody's policy must allow it
+  mechanism: none # the result is exact, so the charter and every participant's policy must allow it

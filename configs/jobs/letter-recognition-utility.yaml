@@ -1,7 +1,10 @@
-# Capital letters again, with four of five participants in each round: three by the losses that sites report,
-# one drawn uniformly (Oort). Every site's report is one byte that everybody sees, noised at the site and
-# charged; it is worth something from some hundred held-out records on, and can be a lie: that earns a place
-# among the three and has no influence on the fourth.
+# Utility-based client selection (Oort). Each round selects four of five participants: three by reported loss
+# and one uniformly at random. A loss report is one public byte, noised locally and charged to the budget. It
+# needs a few hundred test records to be informative. A participant can lie to get one of the three slots, but
+# cannot influence the fourth.
+# See docs/explanation/large-federations.md#client-selection.
+#
+#   npx althing testnet --job configs/jobs/letter-recognition-utility.yaml
 
 name: letter-recognition-utility
 technique: federated_learning
@@ -14,7 +17,7 @@ training:
   rounds: 20
   serverLearningRate: 16
   momentum: 0.9
-  # For four sites: 0.3 of the 10,240 training records that four of five have in the testnet.
+  # 0.3 x the 10,240 training records that four of the testnet's five nodes hold.
   expectedBatch: 3072
 privacy:
   mechanism: distributed_gaussian

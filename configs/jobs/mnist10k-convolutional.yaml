@@ -1,30 +1,32 @@
-# Handwritten digits of 28x28 grey values by a small convolutional network made for private training.
-# `npm run testnet -- --job configs/jobs/mnist10k-convolutional.yaml`
-# The network and step size were chosen on this public set; on data of your own such trials cost
-# privacy: choose from a public set that resembles it, or by `althing tune`.
+# Classifies MNIST digits with a small convolutional network designed for DP-SGD.
+# The architecture and learning rate were tuned on this public dataset. Tuning on private data costs privacy,
+# so tune on a similar public dataset or use `althing tune`.
+# See docs/reference/model-formats.md.
+#
+#   npx althing testnet --job configs/jobs/mnist10k-convolutional.yaml
 
 name: mnist10k-convolutional
 technique: federated_learning
 data:
-  set: mnist10k # described in the built-in catalog
+  set: mnist10k # its schema is in the built-in catalog
 model:
-  kind: compact_convolutional # 26,000 parameters: group normalization and tanh bear noise well
+  kind: compact_convolutional # 26,000 parameters; group normalization and tanh tolerate noise well
   inputShape: [28, 28, 1] # height, width, channels
 training:
   algorithm: fedsgd
   rounds: 60
   serverLearningRate: 0.5
   momentum: 0.9
-  # A public number, so that nobody's record count is told: 0.2 of the 6,400 training records of the testnet.
+  # A public estimate, so that no record count is revealed: 0.2 x the testnet's 6,400 training records.
   expectedBatch: 1280
   evaluateEveryRounds: 5
 privacy:
   mechanism: distributed_gaussian
-  server_side: true # checked: nobody ever holds a sum without its noise
+  server_side: true # validates that no party ever holds a sum without its noise
   epsilon: 8
   delta: 1.0e-6
-  clipping: automatic # every gradient is scaled to the norm, so there is no norm to choose
+  clipping: automatic # normalizes every gradient, so the clipping norm needs no tuning
   clippingNorm: 1
   samplingRate: 0.2
 aggregation:
-  phaseTimeoutMs: 20000 # a round of a convolutional network takes seconds
+  phaseTimeoutMs: 20000 # convolutional rounds need more time

@@ -1,12 +1,14 @@
-# A model of 5,000,922 parameters, trained in private, in less than 10 MB a round and participant, both
-# directions together: of the rotated gradient a quarter of the coordinates is sent in a round, in as
-# many bits as noise and cohort need.
-# The testnet runs it with --job configs/jobs/mnist10k-five-million.yaml.
+# Trains a model with 5,000,922 parameters using DP-SGD and compression. Each participant transfers less than
+# 10 MB per round, upload and download combined. A round sends a quarter of the rotated gradient's
+# coordinates, at the bit width that the noise and cohort size require.
+# See docs/explanation/large-federations.md#compression.
+#
+#   npx althing testnet --job configs/jobs/mnist10k-five-million.yaml
 
 name: mnist10k-five-million
 technique: federated_learning
 data:
-  set: mnist10k # described in the built-in catalog
+  set: mnist10k # its schema is in the built-in catalog
 model:
   kind: multilayer_perceptron
   hidden: [2048, 1648]
@@ -16,7 +18,7 @@ training:
   rounds: 5
   serverLearningRate: 0.25
   momentum: 0.5
-  expectedBatch: 1280 # 0.2 of the 6,400 training records of the testnet
+  expectedBatch: 1280 # 0.2 x the testnet's 6,400 training records
   evaluateEveryRounds: 1
 privacy:
   mechanism: distributed_gaussian
@@ -29,4 +31,4 @@ compression:
   coordinates: random
   share: 0.25
 aggregation:
-  phaseTimeoutMs: 60000 # a gradient of 5 million parameters takes a while on a small machine
+  phaseTimeoutMs: 60000 # allows a small machine to compute a gradient of this size

@@ -1,5 +1,7 @@
-# Correlations over all organizations' records. Means, variances and covariances stay on shares.
-# `althing job submit configs/jobs/mpc-correlation.yaml`; docs/mpc.md has all programs and their keys.
+# Computes correlations under MPC. The means, variances and covariances stay secret-shared.
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/mpc-correlation.yaml
 
 name: mpc-correlation
 technique: secure_mpc

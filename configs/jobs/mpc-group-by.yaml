@@ -1,5 +1,7 @@
-# Number of records, mean and standard deviation of a column in each group, over all organizations' records.
-# `althing job submit configs/jobs/mpc-group-by.yaml`; docs/mpc.md has all programs and their keys.
+# Computes the count, mean and standard deviation of a column for each group under MPC.
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/mpc-group-by.yaml
 
 name: mpc-group-by
 technique: secure_mpc

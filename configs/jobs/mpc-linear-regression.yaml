@@ -1,5 +1,7 @@
-# How one measurement follows from others, by least squares over all organizations' records.
-# `althing job submit configs/jobs/mpc-linear-regression.yaml`; docs/mpc.md has all programs and their keys.
+# Fits a least-squares linear regression to all organizations' records under MPC.
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/mpc-linear-regression.yaml
 
 name: mpc-linear-regression
 technique: secure_mpc

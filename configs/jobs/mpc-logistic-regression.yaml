@@ -1,5 +1,8 @@
-# Odds ratios of malignancy for three measurements, from all organizations' records, which stay secret-shared.
-# `althing job submit configs/jobs/mpc-logistic-regression.yaml`; docs/mpc.md has all programs and their keys.
+# Fits a logistic regression under MPC and reports the odds ratios of malignancy for three features. The
+# records stay secret-shared.
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/mpc-logistic-regression.yaml
 
 name: mpc-logistic-regression
 technique: secure_mpc
@@ -11,7 +14,7 @@ program:
   positive:
     column: diagnosis
     equals: malignant
-  features: # all features of the schema by default
+  features: # default: all features in the schema
     - { column: radius_mean, bounds: [5, 30] }
     - { column: texture_mean, bounds: [5, 40] }
     - { column: compactness_mean, bounds: [0, 0.35] }

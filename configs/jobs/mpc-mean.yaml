@@ -1,5 +1,7 @@
-# The mean of one column over all organizations' records, with a privacy promise: noise is drawn on shares.
-# `althing job submit configs/jobs/mpc-mean.yaml`; docs/mpc.md has all programs and their keys.
+# Computes a differentially private mean of one column. The noise is sampled under MPC.
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/mpc-mean.yaml
 
 name: mpc-mean
 technique: secure_mpc

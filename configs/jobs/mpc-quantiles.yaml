@@ -1,5 +1,7 @@
-# Quantiles over all organizations' records. Only they are opened, not the counts that they follow from.
-# `althing job submit configs/jobs/mpc-quantiles.yaml`; docs/mpc.md has all programs and their keys.
+# Computes quantiles under MPC. The counts behind them are not revealed.
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/mpc-quantiles.yaml
 
 name: mpc-quantiles
 technique: secure_mpc

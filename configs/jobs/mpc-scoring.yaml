@@ -1,6 +1,8 @@
-# How likely tumours with large nuclei are malignant, by a model that is trained on all organizations' other records.
-# Each organization learns the scores of its own records, and can solve them for the model.
-# `althing job submit configs/jobs/mpc-scoring.yaml`; docs/mpc.md has all programs and their keys.
+# Trains a model under MPC and uses it to score tumors with large nuclei, which are left out of training. Each
+# organization learns the scores of its own records, and can reconstruct the model from them.
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/mpc-scoring.yaml
 
 name: mpc-scoring
 technique: secure_mpc
@@ -12,7 +14,7 @@ program:
   positive:
     column: diagnosis
     equals: malignant
-  where: # trained on
+  where: # selects the training records
     - { column: radius_mean, between: [0, 18] }
   scored:
     where:

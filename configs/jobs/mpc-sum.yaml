@@ -1,14 +1,16 @@
-# The sum of one column over all organizations' records, computed on shares: nobody sees a single organization's.
-# `althing job submit configs/jobs/mpc-sum.yaml`; docs/mpc.md has all programs and their keys.
+# Sums one column under MPC. Each organization's subtotal stays secret-shared.
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/mpc-sum.yaml
 
 name: mpc-sum
 technique: secure_mpc
 protocol: secret_sharing
 data:
-  set: breast-cancer # described in the built-in catalog
+  set: breast-cancer # its schema is in the built-in catalog
 program:
   name: sum
   column: area_mean
-  bounds: [100, 2500] # from what is publicly known; values beyond are clamped
+  bounds: [100, 2500] # use public knowledge, not the data; values outside are clamped
 privacy:
-  mechanism: none # the exact sum: the charter and everybody's policy must allow it
+  mechanism: none # the sum is exact, so the charter and every participant's policy must allow it

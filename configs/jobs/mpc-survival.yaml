@@ -1,6 +1,8 @@
-# Kaplan-Meier curves of two treatments over the patients of all organizations, and the log-rank test between them.
-# The shipped table is generated (scripts/simulated-trial.ts): nobody's data.
-# `althing job submit configs/jobs/mpc-survival.yaml`; docs/mpc.md has all programs and their keys.
+# Computes Kaplan-Meier curves for two treatment arms and a log-rank test under MPC. The bundled dataset is
+# synthetic (scripts/simulated-trial.ts).
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/mpc-survival.yaml
 
 name: mpc-survival
 technique: secure_mpc
@@ -14,7 +16,7 @@ program:
   step: 1 # times are whole months
   event:
     column: outcome
-    equals: died # all others were last seen alive
+    equals: died # all other records are censored
   by:
     column: arm
     categories: [control, treatment]

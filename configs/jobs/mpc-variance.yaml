@@ -1,5 +1,7 @@
-# Variance and mean of one column over all organizations' records.
-# `althing job submit configs/jobs/mpc-variance.yaml`; docs/mpc.md has all programs and their keys.
+# Computes the variance and mean of one column under MPC.
+# See docs/how-to/mpc.md and docs/reference/mpc-programs.md.
+#
+#   althing job submit configs/jobs/mpc-variance.yaml
 
 name: mpc-variance
 technique: secure_mpc

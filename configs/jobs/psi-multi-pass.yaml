@@ -1,11 +1,14 @@
-# Links the people that two organizations both hold, despite typing errors and missing values.
-# `althing job submit configs/jobs/psi-multi-pass.yaml`; docs/psi.md has the error rates.
+# Privacy-preserving record linkage between two organizations. Multi-pass PSI tolerates typos and missing
+# values.
+# See docs/how-to/psi.md#link-records-despite-typos, and docs/explanation/psi.md for error rates.
+#
+#   althing job submit configs/jobs/psi-multi-pass.yaml
 
 name: psi-multi-pass
 technique: psi
 data:
-  set: patients # each schema lists its key columns in the order of the fields below: key: [given_name, surname, ...]
-  maximumRecords: 10000 # neither has more; a tight bound finds more pairs
+  set: patients # each schema lists its key columns in the order below: key: [given_name, surname, ...]
+  maximumRecords: 10000 # upper bound for both datasets; a tight bound finds more pairs
 keys:
   passes: auto
   fields:
@@ -20,4 +23,4 @@ keys:
     - { kind: date }
     - { kind: id, name: social_security_number }
 privacy:
-  mechanism: none # links are exact: the charter and both policies must allow it
+  mechanism: none # links are exact, so the charter and both policies must allow it

@@ -1,24 +1,26 @@
-# A question to the records of all participants: how tumour sizes are spread, by diagnosis.
-# `althing job submit configs/jobs/query-example.yaml` asks it where every organization has
-# registered a data set named breast-cancer; docs/queries.md has the other kinds of questions.
+# A differentially private query: a contingency table of tumor size by diagnosis. Every participant must have
+# registered a dataset named breast-cancer.
+# See docs/how-to/queries.md.
+#
+#   althing job submit configs/jobs/query-example.yaml
 
 name: query-example
 technique: query
 data:
-  set: breast-cancer # described in the built-in catalog
+  set: breast-cancer # its schema is in the built-in catalog
 query:
   kind: contingencyTable
-  by: # all from what is publicly known, never read from the records
+  by: # take categories and edges from public knowledge, never from the data
     - column: diagnosis
       categories: [benign, malignant]
     - column: radius_mean
-      edges: [0, 10, 15, 20, 40] # cell i holds edges[i] <= value < edges[i + 1]
-  where: # all conditions must hold; every record is charged, whether it meets them or not
+      edges: [0, 10, 15, 20, 40] # bin i holds edges[i] <= value < edges[i + 1]
+  where: # all conditions must hold; records that do not match are charged too
     - column: texture_mean
-      between: [5, 45] # both ends included
+      between: [5, 45] # inclusive
   privacy:
-    epsilon: 1 # one record is in one cell, so the whole table costs what a count costs
+    epsilon: 1 # each record falls in one cell, so the table costs the same as one count
     delta: 1.0e-6
-  maximumRecordsPerSite: 100000 # public; no site has more
+  maximumRecordsPerSite: 100000 # public upper bound on each participant's record count
 aggregation:
-  phaseTimeoutMs: 5000 # how long a phase waits for those who are silent
+  phaseTimeoutMs: 5000 # how long each phase waits for unresponsive participants

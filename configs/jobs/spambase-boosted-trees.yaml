@@ -1,15 +1,18 @@
-# Spam and other mail (4,601 records), by a model for tables. All other keys have defaults: docs/trees.md.
-# Try it: npx althing testnet --job configs/jobs/spambase-boosted-trees.yaml
+# Detects spam (4,601 records) with differentially private gradient-boosted trees. All other keys use their
+# defaults.
+# See docs/how-to/boosted-trees.md.
+#
+#   npx althing testnet --job configs/jobs/spambase-boosted-trees.yaml
 
 name: spambase-boosted-trees
 technique: federated_learning
 data:
-  set: spambase # described in the built-in catalog
+  set: spambase # its schema is in the built-in catalog
 model:
   kind: boosted_trees
 training:
   rounds: 60
 privacy:
-  mechanism: distributed_gaussian # noise in shares under the masks
-  epsilon: 2 # spent over all rounds together, bins included, for each record
+  mechanism: distributed_gaussian # each participant adds part of the noise before secure aggregation
+  epsilon: 2 # per record, for the whole job including binning
   delta: 1.0e-6

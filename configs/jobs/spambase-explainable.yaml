@@ -1,15 +1,18 @@
-# Spam and other mail (4,601 records), by a model for tables. All other keys have defaults: docs/trees.md.
-# Try it: npx althing testnet --job configs/jobs/spambase-explainable.yaml
+# Detects spam (4,601 records) with a differentially private explainable boosting machine. All other keys use
+# their defaults.
+# See docs/how-to/boosted-trees.md.
+#
+#   npx althing testnet --job configs/jobs/spambase-explainable.yaml
 
 name: spambase-explainable
 technique: federated_learning
 data:
-  set: spambase # described in the built-in catalog
+  set: spambase # its schema is in the built-in catalog
 model:
   kind: explainable_boosting
 training:
   rounds: 60
 privacy:
-  mechanism: distributed_gaussian # noise in shares under the masks
-  epsilon: 2 # spent over all rounds together, bins included, for each record
+  mechanism: distributed_gaussian # each participant adds part of the noise before secure aggregation
+  epsilon: 2 # per record, for the whole job including binning
   delta: 1.0e-6

@@ -1,6 +1,6 @@
-"""Runs an Althing model for `mlflow.pyfunc`: records as a file has them in, the answers of `althing model predict` out.
+"""`mlflow.pyfunc` loader for Althing models. Accepts raw records and predicts like `althing model predict`.
 
-The node stores this file, unchanged, with each model that it registers. The ONNX file reads the cells.
+The node uploads a copy of this file with each model that it registers. Preprocessing is part of the ONNX graph.
 """
 
 import json
@@ -30,10 +30,10 @@ class Model:
         return self._session
 
     def predict(self, data, params=None):
-        """A data frame with the predicted label and, for classes, a column `probability of CLASS` for each.
+        """Returns a data frame with the predicted label and, for classifiers, a `probability of CLASS` column per class.
 
         Raises:
-            ValueError: a cell could not have been trained on, or there are too few or too many columns.
+            ValueError: if a cell is invalid for the schema, or the number of columns is wrong.
         """
         records = pandas.DataFrame(data)
         inputs = self._inputs(records)
@@ -50,7 +50,7 @@ class Model:
         return answers
 
     def _run(self, inputs):
-        """None if the model fails, or answers some row with NaN."""
+        """Returns the outputs, or None if the model rejects the inputs or any output is not finite."""
         try:
             typed = {one.name: inputs[one.name].astype(TYPES[one.type]) for one in self._session.get_inputs()}
             outputs = self._session.run(None, typed, self._quiet)[0].astype(float)
@@ -59,7 +59,7 @@ class Model:
         return outputs if numpy.isfinite(outputs).all() else None
 
     def _error_for(self, inputs):
-        """Finds the first row without an answer, and the column that is its only fault."""
+        """Bisects to the first failing row, and names a column that causes the failure on its own."""
         first, end = 0, len(next(iter(inputs.values())))
         while end - first > 1:
             middle = (first + end) // 2
@@ -83,8 +83,8 @@ class Model:
 
 
 def _input(column, cells):
-    """[rows, 1]: floats with NaN for a missing number, else texts."""
-    # pandas reads whole numbers with a gap among them as floats: 1.0 is the file's 1.
+    """Returns a [rows, 1] array: floats (NaN if missing) for a numeric column, strings otherwise."""
+    # pandas reads an integer column with missing values as floats, so convert 1.0 back to 1.
     typed = cells if column["kind"] == "number" else cells.convert_dtypes()
     texts = typed.astype("string").fillna("").str.strip()
     if column["kind"] == "number":

@@ -1,4 +1,6 @@
-# Budgets go to the privacy office, all else to operations. Put your own receivers in.
+# Routes budget alerts to the privacy office and all others to operations. Replace the receivers with your
+# own.
+
 route:
   receiver: operations
   group_by: [alertname, instance]

@@ -1,4 +1,4 @@
-# For a Prometheus on the node's machine: docs/monitoring.md.
+# Configuration for a Prometheus server on the node's host. See docs/how-to/monitor.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

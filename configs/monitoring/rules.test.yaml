@@ -1,5 +1,5 @@
 # promtool test rules rules.test.yaml
-# Each rule fires for the instance "bad", and not for "good", which is just short of it.
+# Each rule must fire for the instance "bad" but not for "good", which is just short of the threshold.
 rule_files: [rules.yaml]
 evaluation_interval: 5m
 tests:

@@ -1,4 +1,4 @@
-# Prometheus alert rules for Althing nodes: docs/monitoring.md. Each description says what to do.
+# Prometheus alert rules for Althing nodes (docs/how-to/monitor.md). Each description says how to respond.
 groups:
   - name: althing-budgets
     rules:

@@ -1,28 +1,28 @@
-# One release is one node with one identity. See docs/containers.md.
+# Each release runs one node with one identity. See docs/how-to/deploy.md#run-on-kubernetes.
 
 image:
-  repository: "" # required: where you pushed the image of configs/Dockerfile
+  repository: "" # required: where you pushed the image built from configs/Dockerfile
   tag: "" # default: the chart's appVersion
-  digest: "" # sha256:..., in place of the tag
+  digest: "" # sha256:...; overrides the tag
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The passphrase that seals the keys. The chart never makes or holds it.
+# The passphrase that encrypts the keystore. The chart never generates or stores it.
 passphrase:
   existingSecret: "" # required
   key: passphrase
 
-# Make keys on an empty volume. Turn it off after the first start: a lost volume then
-# stops the pod, instead of giving it a new identity and unspent budgets.
+# Generate keys if the volume is empty. Turn this off after the first start, so that a lost volume stops the
+# pod instead of giving it a new identity and unspent budgets.
 initialize: true
 
-# node.yaml (docs/configuration.md). Ports, probes and the grace period follow from it.
+# Contents of node.yaml (docs/reference/configuration.md). Ports, probes and the grace period derive from it.
 config:
   # organization:
   #   name: Hospital A # required
   network:
     listen: [/ip4/0.0.0.0/tcp/4001]
-    # What other members dial. Default: the Service's name, which works inside the cluster only.
+    # Addresses that other members dial. Default: the Service's name, which resolves only inside the cluster.
     announce: []
   health:
     host: 0.0.0.0 # "::" in an IPv6 cluster
@@ -30,21 +30,21 @@ config:
   jobs:
     drainSeconds: 120 # set it above your longest round
 
-# Names of further Secrets, each mounted at /etc/althing/secrets/NAME.
+# Additional Secrets, each mounted at /etc/althing/secrets/NAME.
 secrets: []
 
 persistence:
   size: 20Gi
   storageClass: "" # default: the cluster's
-  accessMode: ReadWriteOnce # prefer ReadWriteOncePod where the CSI driver has it
+  accessMode: ReadWriteOnce # prefer ReadWriteOncePod if the CSI driver supports it
   existingClaim: ""
 
-# For data sets; mount them read-only.
+# Volumes for datasets. Mount them read-only.
 extraVolumes: []
 extraVolumeMounts: []
 extraEnv: []
 
-# Peer-to-peer ports only. Health and metrics are never on this Service.
+# This Service exposes only the peer-to-peer ports, never health or metrics.
 service:
   type: ClusterIP
   annotations: {}
@@ -54,7 +54,7 @@ clusterDomain: cluster.local
 
 podDisruptionBudget:
   enabled: true
-  # 1: an eviction drains the node and moves it. 0: evictions wait until somebody deletes the pod.
+  # With 1, an eviction drains and reschedules the node. With 0, evictions wait until you delete the pod.
   maxUnavailable: 1
 
 serviceMonitor:
@@ -64,14 +64,14 @@ serviceMonitor:
 
 networkPolicy:
   enabled: false
-  peersFrom: [] # NetworkPolicyPeers; empty: everybody
-  metricsFrom: [] # empty: nobody
+  peersFrom: [] # NetworkPolicyPeers; empty allows all
+  metricsFrom: [] # empty denies all
   extraIngress: []
-  egress: [] # empty: not restricted; otherwise these rules and DNS
+  egress: [] # empty allows all; otherwise only these rules and DNS
 
 resources:
   requests: { cpu: 500m, memory: 1Gi }
-  limits: { memory: 6Gi } # above config.policy.maximumMemoryMiB for each training thread
+  limits: { memory: 6Gi } # allow more than config.policy.maximumMemoryMiB per training thread
 
 podSecurityContext:
   runAsNonRoot: true

@@ -1,4 +1,4 @@
-{{/* A StatefulSet's name may have 52 characters: its pods' revision label adds 11. */}}
+{{/* A StatefulSet's name is limited to 52 characters, because the pod revision label adds 11. */}}
 {{- define "althing.name" -}}
 {{ ternary .Release.Name (printf "%s-althing" .Release.Name) (contains "althing" .Release.Name) | trunc 52 | trimSuffix "-" }}
 {{- end }}
@@ -21,7 +21,7 @@ namespace: {{ .Release.Namespace | quote }}
 labels: {{- include "althing.labels" . | nindent 2 }}
 {{- end }}
 
-{{/* What the init container and the node's container share. */}}
+{{/* Settings shared by the init container and the node container. */}}
 {{- define "althing.container" -}}
 {{- $image := .Values.image -}}
 {{- $repository := required "Set image.repository to where you pushed the image." $image.repository -}}
@@ -42,7 +42,7 @@ resources: {{- toYaml .Values.resources | nindent 2 }}
 {{ uniq $ports | toJson }}
 {{- end }}
 
-{{/* node.yaml. A pod's own address changes with each restart, so it is never announced. */}}
+{{/* Renders node.yaml. The pod's address changes on every restart, so it is never announced. */}}
 {{- define "althing.config" -}}
 {{- $config := deepCopy .Values.config -}}
 {{- $_ := required "Set config.organization.name." (dig "organization" "name" "" $config) -}}

@@ -10,7 +10,7 @@ spec:
   podSelector:
     matchLabels: {{- include "althing.selector" . | nindent 6 }}
   policyTypes: [Ingress{{ if $policy.egress }}, Egress{{ end }}]
-  # Probes need no rule: a pod's own machine may always reach it.
+  # Probes need no rule, because Kubernetes always allows traffic from the pod's host.
   ingress:
     - ports:
         {{- range include "althing.peerPorts" . | fromJsonArray }}

@@ -4,7 +4,7 @@ kind: ServiceMonitor
 metadata: {{- include "althing.metadata" . | nindent 2 }}
     {{- with .Values.serviceMonitor.labels }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
-  # Makes job="althing".
+  # Sets the label job="althing".
   jobLabel: app.kubernetes.io/name
   selector:
     matchLabels: {{- include "althing.selector" . | nindent 6 }}

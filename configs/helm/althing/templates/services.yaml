@@ -6,7 +6,7 @@ metadata: {{- include "althing.metadata" . | nindent 2 }}
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
-  # A node that drains is not ready, and needs the other members to end its round.
+  # A draining node is not ready, but other members must still reach it to finish the round.
   publishNotReadyAddresses: true
   {{- with .Values.service.loadBalancerSourceRanges }}
   loadBalancerSourceRanges: {{- toYaml . | nindent 4 }}

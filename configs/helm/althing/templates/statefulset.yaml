@@ -2,10 +2,10 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "althing.metadata" . | nindent 2 }}
 spec:
-  # One identity and one privacy ledger: a second replica would spend the same records' budget again.
+  # A node has one identity and one privacy ledger. A second replica would spend the same budget twice.
   replicas: 1
   serviceName: {{ include "althing.name" . }}-health
-  # Under OrderedReady a pod that never became ready blocks the upgrade that would mend it.
+  # With OrderedReady, a pod that never becomes ready blocks the upgrade that would fix it.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "althing.selector" . | nindent 6 }}
@@ -19,14 +19,14 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # After draining, the node ends within 10 s.
+      # The node exits within 10 s after draining.
       terminationGracePeriodSeconds: {{ add .Values.config.jobs.drainSeconds 20 }}
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "affinity" "tolerations" "priorityClassName" }}
       {{- if $value }}{{ dict $key $value | toYaml | nindent 6 }}{{ end }}
       {{- end }}
       initContainers:
-        # The volume's top belongs to root, and fsGroup may open all below it to the group at each mount.
+        # Root owns the top of the volume, and fsGroup may grant group access to its contents on every mount.
         # The link lets `althing doctor` and `althing backup` find the configuration.
         - name: data-directory
           {{- include "althing.container" . | nindent 10 }}
@@ -56,7 +56,7 @@ spec:
             {{- range include "althing.peerPorts" . | fromJsonArray }}
             - { name: peers-{{ . }}, containerPort: {{ . }} }
             {{- end }}
-          # Half an hour: the first start of a new release reads the whole journal.
+          # Allow 30 minutes, because the first start of a new release reads the whole journal.
           startupProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 3
@@ -83,7 +83,7 @@ spec:
             {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
-        # In memory: records may pass through it.
+        # Backed by memory, because temporary files may contain records.
         - name: tmp
           emptyDir: { medium: Memory }
         - name: config
