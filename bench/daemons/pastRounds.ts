@@ -2,7 +2,9 @@
  * Creates completed jobs with a long history: trains two rounds, then appends copies of a real round's
  * records.
  */
-import { type Encodable, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
+
+import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import type { RoundView } from "../../node/api/jobs/jobs.ts";
 import { roundView } from "../../node/api/jobs/jobs.ts";
 import type { Store } from "../../node/store/index.ts";

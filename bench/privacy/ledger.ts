@@ -3,7 +3,8 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import { Budgets } from "../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../node/budget/ledgerRecords.ts";
 import { summariseInThread } from "../../node/budget/summaries.ts";

@@ -5,17 +5,7 @@
 import { timingSafeEqual } from "node:crypto";
 import { AlthingError } from "../error.ts";
 import { type ByteStrings, readCanonical, SHORT_BYTES } from "./cborReader.ts";
-import { writeCanonical, writeCanonicalParts } from "./cborWriter.ts";
-
-export type Encodable =
-	| null
-	| boolean
-	| number
-	| bigint
-	| string
-	| Uint8Array
-	| readonly Encodable[]
-	| { readonly [key: string]: Encodable | undefined };
+import { type Encodable, writeCanonical, writeCanonicalParts } from "./cborWriter.ts";
 
 /** The default input limit of {@link decodeCanonical}: the size of one network message. */
 const DEFAULT_MAX_BYTES = 1024 * 1024;

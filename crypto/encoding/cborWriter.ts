@@ -3,7 +3,17 @@
  * keys sorted by their encodings. `readCanonical` accepts exactly this output.
  */
 import { joined } from "./byteParts.ts";
-import type { Encodable } from "./cbor.ts";
+
+/** A value that has a canonical CBOR encoding. */
+export type Encodable =
+	| null
+	| boolean
+	| number
+	| bigint
+	| string
+	| Uint8Array
+	| readonly Encodable[]
+	| { readonly [key: string]: Encodable | undefined };
 
 const MAJOR = { unsigned: 0, negative: 1, bytes: 2, text: 3, array: 4, map: 5 } as const;
 const SIMPLE = { false: 0xf4, true: 0xf5, null: 0xf6, half: 0xf9, single: 0xfa, double: 0xfb } as const;

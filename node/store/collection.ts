@@ -1,7 +1,7 @@
 /** Typed key-value collections on top of the journal and the index. */
 import type { z } from "zod";
-import type { Encodable } from "../../crypto/encoding/cbor.ts";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { SealedIndex } from "./encryptedIndex.ts";
 import { parseValue, type Versioned } from "./encryptedValue.ts";

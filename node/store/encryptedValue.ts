@@ -5,7 +5,8 @@
  *     nonce 12 | ciphertext of canonical CBOR { sequence, value } and tag
  */
 import type { z } from "zod";
-import { decodeCanonical, type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { open, seal } from "../../crypto/primitives/aead.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";

@@ -10,7 +10,8 @@
  */
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import type { Blobs } from "./blobs.ts";
 import { syncDirectory } from "./directorySync.ts";
 import type { SealedIndex } from "./encryptedIndex.ts";

@@ -13,7 +13,7 @@
 import { mkdir, readdir, rename, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { z } from "zod";
-import type { Encodable } from "../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { deriveKey } from "../../crypto/primitives/keyAgreement.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";

@@ -3,10 +3,10 @@ import { z } from "zod";
 import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields, sha256 } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { Keyset } from "../../crypto/threshold/keyset.ts";
 import { quorum } from "../decision/index.ts";
 import { type Charter, corruptionOf, electorateOf } from "../federation/index.ts";
 import { hashBytes } from "../wire.ts";
-import type { KnownEpoch } from "./epoch.ts";
 
 const DEFAULT_REFRESH_DAYS = 30;
 const DAY_MS = 86_400_000;
@@ -26,6 +26,13 @@ export const planSchema = z.strictObject({
 });
 
 export type KeyPlan = z.infer<typeof planSchema>;
+
+/** The facts about the current epoch that determine the next one. */
+interface LatestEpoch {
+	readonly hash: Uint8Array;
+	readonly generation: number;
+	readonly keyset: Keyset;
+}
 
 /**
  * Returns the threshold t. It is at least f + 1, so that the corrupt members cannot use the key, and at most
@@ -52,7 +59,7 @@ export function confirmationsFor(charter: Charter): number {
  */
 export function planFor(
 	charter: Charter,
-	latest: KnownEpoch | undefined,
+	latest: LatestEpoch | undefined,
 	renews: boolean,
 ): KeyPlan | undefined {
 	const members = charter.members.map(({ peer }) => peer);

@@ -1,7 +1,8 @@
 /** The sweep against a small protocol that is sound, and against one flaw of it for each invariant. */
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { decodeCanonical, type Encodable, encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { type PeerId, type SigningKey, verifySignature } from "../../crypto/primitives/identity.ts";
 import type { Effects, Machine } from "../../protocols/contract.ts";

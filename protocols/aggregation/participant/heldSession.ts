@@ -4,7 +4,8 @@
  */
 import { z } from "zod";
 import { type ByteParts, joined } from "../../../crypto/encoding/byteParts.ts";
-import { decodeCanonical, type Encodable, encodeCanonicalParts } from "../../../crypto/encoding/cbor.ts";
+import { decodeCanonical, encodeCanonicalParts } from "../../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DealtShare } from "../../../crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";

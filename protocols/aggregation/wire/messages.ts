@@ -1,6 +1,7 @@
 /** Wire messages: canonical CBOR, every field bounded, every statement signed by its author. */
 import { z } from "zod";
-import { type Encodable, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
 import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
 import { SIGN_PROJECTIONS } from "../../../crypto/masking/signProjection.ts";
 import { SHORT_VECTOR_PROOF_BYTES } from "../../../crypto/proofs/shortVectorProof.ts";

@@ -1,6 +1,7 @@
 /** Signing, verifying, decoding and forwarding of signed statements. */
 import { z } from "zod";
-import { type Encodable, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { type SigningKey, verification, verifySignature } from "../../../crypto/primitives/identity.ts";
 import { decodeMessageOf } from "../../wire.ts";

@@ -4,7 +4,8 @@
  */
 import { multiaddr } from "@multiformats/multiaddr";
 import { z } from "zod";
-import { decodeCanonical, type Encodable, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import {
 	isPeerId,

@@ -4,13 +4,13 @@ import { expect, test } from "vitest";
 import { joined } from "../../../crypto/encoding/byteParts.ts";
 import {
 	decodeCanonical,
-	type Encodable,
 	encodeCanonical,
 	encodeCanonicalParts,
 	equalBytes,
 	fromHex,
 	toHex,
 } from "../../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
 
 const value: fc.Arbitrary<Encodable> = fc.letrec<{ node: Encodable }>((tie) => ({
 	node: fc.oneof(

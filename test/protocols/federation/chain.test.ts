@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { type Encodable, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { QuorumCertificate } from "../../../protocols/decision/index.ts";

@@ -3,7 +3,8 @@
  * charged jobs, with commitments to each job's cost and to the limit.
  */
 import { z } from "zod";
-import { type Encodable, encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
+import { encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { isPeerId, type SigningKey, verifySignature } from "../../../../crypto/primitives/identity.ts";
 import { hashToScalar, type Scalar } from "../../../../crypto/primitives/ristretto255.ts";

@@ -1,6 +1,7 @@
 /** The messages and stored stage results of an encrypted regression. */
 import { z } from "zod";
-import { decodeCanonical, type Encodable, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { float64FromBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
 
