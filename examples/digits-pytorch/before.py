@@ -1,4 +1,4 @@
-"""Handwritten digits, told apart by a small convolutional network."""
+"""Classifies handwritten digits with a small convolutional network."""
 
 import pandas
 import torch
@@ -25,4 +25,4 @@ for epoch in range(20):
 
 model.eval()
 x, y = next(iter(DataLoader(kept_back, len(kept_back))))
-print(f"{(model(x).argmax(1) == y).float().mean():.1%} of {len(y)} digits that it had not seen")
+print(f"{(model(x).argmax(1) == y).float().mean():.1%} accuracy on {len(y)} test digits")

@@ -1,4 +1,4 @@
-"""Junk mail, told from the frequencies of some words and signs."""
+"""Detects spam from word and character frequencies."""
 
 import numpy
 import pandas
@@ -12,4 +12,4 @@ X, X_test, y, y_test = train_test_split(numpy.log1p(table), kinds, test_size=0.2
 model = LogisticRegression(max_iter=1000)
 model.fit(X, y)
 
-print(f"{model.score(X_test, y_test):.1%} of {len(y_test)} mails that it had not seen")
+print(f"{model.score(X_test, y_test):.1%} accuracy on {len(y_test)} test emails")

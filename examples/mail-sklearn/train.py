@@ -1,4 +1,4 @@
-"""Junk mail, told from the frequencies of some words and signs."""
+"""Detects spam from word and character frequencies."""
 
 import althing_node.sklearn as althing
 import numpy
@@ -13,4 +13,4 @@ X, X_test, y, y_test = train_test_split(numpy.log1p(table), kinds, test_size=0.2
 model = LogisticRegression(max_iter=1000)
 althing.train("mail-sklearn", model, X, y, classes=["nonspam", "spam"])
 
-print(f"{model.score(X_test, y_test):.1%} of {len(y_test)} mails that it had not seen")
+print(f"{model.score(X_test, y_test):.1%} accuracy on {len(y_test)} test emails")

@@ -1,4 +1,4 @@
-"""Notes of a triage desk: who has to be seen at once? A small language model, adapted by LoRA."""
+"""Classifies triage notes as routine or urgent with a small language model, fine-tuned with LoRA."""
 
 import numpy
 import pandas
@@ -13,17 +13,17 @@ tokenizer = AutoTokenizer.from_pretrained(BASE)
 records = [
     {**tokenizer(note), "labels": KINDS.index(urgency)} for note, urgency in zip(table["note"], table["urgency"])
 ]
-kept_back = len(records) // 5
+test_size = len(records) // 5
 
 model = AutoModelForSequenceClassification.from_pretrained(BASE, num_labels=len(KINDS))
 trainer = Trainer(
     get_peft_model(model, LoraConfig(task_type="SEQ_CLS", r=4)),
     TrainingArguments("trained", learning_rate=1e-3, num_train_epochs=1, save_strategy="no", report_to="none"),
-    train_dataset=records[kept_back:],
-    eval_dataset=records[:kept_back],
+    train_dataset=records[test_size:],
+    eval_dataset=records[:test_size],
     processing_class=tokenizer,
     compute_metrics=lambda found: {"accuracy": numpy.mean(found.predictions.argmax(1) == found.label_ids)},
 )
 trainer.train()
 
-print(f"{trainer.evaluate()['eval_accuracy']:.1%} of {kept_back} notes that it had not seen")
+print(f"{trainer.evaluate()['eval_accuracy']:.1%} accuracy on {test_size} test notes")

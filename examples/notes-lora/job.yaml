@@ -1,5 +1,5 @@
-# Where this job differs from the testnet's usual one.
-# Gradients start at a norm of about 1.2. Clipped to 1, they pull the new head towards the more frequent class,
-# and with much momentum it overshoots.
+# Overrides for the testnet's default job.
+# Initial gradient norms are about 1.2. Clipping them to 1 biases the new head toward the majority class,
+# and high momentum makes it overshoot.
 training: { rounds: 40, optimizer: adam, serverLearningRate: 0.02, momentum: 0.5, evaluateEveryRounds: 8 }
 privacy: { clippingNorm: 2, samplingRate: 0.2 }

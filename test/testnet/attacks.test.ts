@@ -7,7 +7,7 @@ import { pooledUpdates } from "../../testnet/attacks/collusion.ts";
 import { attackingModule, type NodeAttack, nodeAttacks } from "../../testnet/attacks/nodeAttacks.ts";
 import { parseOptions } from "../../testnet/options.ts";
 
-/** Those that docs/robustness.md has figures of, and what only a node can do. */
+/** The attacks measured in docs/explanation/byzantine-robustness.md, plus those that need a real node. */
 const NAMES = [
 	"label-flip",
 	"sign-flip",

@@ -178,7 +178,7 @@ describe("a thief with a member's identity key", () => {
 		expect(sent).toEqual([]);
 	});
 
-	test("is dealt the next share if it is connected during a renewal, as docs/keys.md warns", () => {
+	test("is dealt the next share if it is connected during a renewal, as the manual warns", () => {
 		const federation = withKey({ members: 3 });
 		federation.crash(0);
 		federation.add(0, []);

@@ -1,4 +1,4 @@
-/** Multi-pass matching: its passes, its one-to-one links, and the error rates that docs/psi.md states. */
+/** Multi-pass matching: its passes, its one-to-one links, and the error rates that docs/explanation/psi.md states. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { linkedLists, measureLinkage, SKIPS_FEBRL } from "../../../../bench/linkage/febrl.ts";

@@ -1,4 +1,4 @@
-/** The equivalences that "How keys are written" in docs/psi.md states. */
+/** Key normalization, which docs/how-to/psi.md#check-your-keys describes. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { MISSING_WORDS } from "../../../../src/data/features/cellCodes.ts";
