@@ -15,11 +15,11 @@ const START_TIMEOUT_MS = 60_000;
 /** Longer than the daemon's own drain deadline of 10 s. */
 const STOP_TIMEOUT_MS = 15_000;
 const TAIL_BYTES = 4096;
-/** Many nodes share this machine's memory: these save each of them some 55 MB while it works. */
+/** These settings save each node about 55 MB under load, which matters when many share a machine. */
 const SMALL_HEAP = "--max-semi-space-size=4";
 const ONE_ARENA = { MALLOC_ARENA_MAX: "1" };
 
-/** A call to a node that is about to answer fails so. */
+/** The errors of calls to a node that is not ready yet. */
 const NOT_YET = new Set(["rpc.not_running", "rpc.connection_lost", "rpc.stopping"]);
 
 export class Daemon {
@@ -33,9 +33,9 @@ export class Daemon {
 	#wanted = false;
 
 	/**
-	 * @param onUnexpectedEnd told when the process ends without having been asked to
-	 * @param preload a module that is loaded first, to make this node attack its federation
-	 * @param program the command line that starts it; this package's where absent
+	 * @param onUnexpectedEnd called if the process exits unexpectedly
+	 * @param preload a module to load first, which turns this node into an attacker
+	 * @param program the CLI script to run; defaults to this package's
 	 * @param savesMemory false to start the process with the default heap and allocator settings
 	 */
 	constructor(
@@ -74,12 +74,12 @@ export class Daemon {
 		return join(this.organization.dataDirectory, "..", "node.log");
 	}
 
-	/** Of the process, once it was started. */
+	/** The process ID, once the process has started. */
 	get pid(): number | undefined {
 		return this.#child?.pid;
 	}
 
-	/** True while the process is there and meant to be. */
+	/** Whether the process is running and has not been asked to stop. */
 	get running(): boolean {
 		return this.#wanted;
 	}
@@ -118,7 +118,7 @@ export class Daemon {
 				});
 			});
 		});
-		// After the start nobody waits for it; the callback tells.
+		// Nothing awaits this after startup. The callback reports later exits.
 		ended.catch(() => undefined);
 		const deadline = {
 			what: `the node of ${this.name} to answer (log: ${this.logFile})`,
@@ -128,24 +128,27 @@ export class Daemon {
 		return Promise.race([ended, until(() => this.#answer(), deadline)]);
 	}
 
-	/** SIGKILL, as a power cut would do it. Resolves when the process is gone. */
+	/** Sends SIGKILL to simulate a crash. Resolves when the process has exited. */
 	async kill(): Promise<void> {
 		await this.#end("SIGKILL");
 	}
 
-	/** Halts the process, except on Windows, which has no signal for it. @returns what lets it go on */
+	/**
+	 * Suspends the process, except on Windows, which has no signal for that.
+	 * @returns a function that resumes it
+	 */
 	suspend(): () => void {
 		const child = process.platform === "win32" ? undefined : this.#child;
 		child?.kill("SIGSTOP");
 		return () => void child?.kill("SIGCONT");
 	}
 
-	/** SIGTERM, and SIGKILL if it does not drain in time. */
+	/** Sends SIGTERM, followed by SIGKILL if the node does not drain in time. */
 	async stop(): Promise<void> {
 		await this.#end("SIGTERM");
 	}
 
-	/** For the launcher's own sudden end: no waiting. */
+	/** Kills the process without waiting, for when the launcher itself is exiting. */
 	killNow(): void {
 		this.#wanted = false;
 		this.#child?.kill("SIGKILL");

@@ -17,33 +17,36 @@ export const DATA_FOLDER = fileURLToPath(new URL("../data", import.meta.url));
 const KEPT_BACK_FRACTION = 0.2;
 /** The Dirichlet concentration. At this value, most organizations have few records of some class. */
 const CONCENTRATION = 0.5;
-/** Every site can hold out some records and train on the others. */
+/** Enough records for each organization to have both a training set and a test set. */
 const MIN_ROWS = 30;
 const SEED = 2024;
 
 export interface DataSlices {
 	readonly description: DatasetSchema;
-	/** Kept back from all sites, in the shape that models take. */
+	/** The global test set, normalized for the model. No organization holds these records. */
 	readonly test: Dataset;
 	/** The same records unscaled, [rows, columns]. */
 	readonly testCodes: Float32Array;
-	/** What the sites have between them, in the shape that models take. */
+	/** The union of all organizations' records, normalized for the model. */
 	readonly pooled: Dataset;
-	/** One for each site, as in the data set's own files. */
+	/** Each organization's raw records. */
 	readonly sites: readonly Dataset[];
 }
 
-/** One organization's records as they lie in its folder. */
+/** The file that holds one organization's records. */
 export interface RecordFile {
-	/** Path in the organization's folder. */
+	/** The path, relative to the organization's folder. */
 	readonly name: string;
 	readonly rows: number;
-	/** For people. */
+	/** A human-readable summary of the records. */
 	readonly summary: string;
 	readonly write: (path: string) => Promise<void>;
 }
 
-/** @throws AlthingError `data.*` when a shipped file is damaged, or there are too few records for so many sites */
+/**
+ * Partitions a bundled dataset among the organizations.
+ * @throws AlthingError `data.*` if the file is corrupt or has too few records for this many organizations
+ */
 export async function sliceDataset(name: string, sites: number): Promise<DataSlices> {
 	const raw = await loadCatalogDataset(name, DATA_FOLDER);
 	const description = catalog.get(name)!.description;
@@ -61,7 +64,10 @@ export async function sliceDataset(name: string, sites: number): Promise<DataSli
 	};
 }
 
-/** Numbers of the records that each site gets, unevenly by label. @throws AlthingError `data.bad_split` */
+/**
+ * Returns each organization's row indices in a non-IID split by label.
+ * @throws AlthingError `data.bad_split`
+ */
 export function dealtByLabel(labels: readonly string[], sites: number): Int32Array[] {
 	const places = new Map([...new Set(labels)].map((label, place) => [label, place]));
 	return dealt(
@@ -80,7 +86,7 @@ function dealt(labels: Float32Array, sites: number): Int32Array[] {
 	});
 }
 
-/** The sites' records as the files that `althing data add` reads. */
+/** Returns one file per organization, for `althing data add`. */
 export function recordFiles({ description, sites }: DataSlices): RecordFile[] {
 	return sites.map((slice) => ({
 		name: `${description.name}.csv`,
@@ -90,7 +96,7 @@ export function recordFiles({ description, sites }: DataSlices): RecordFile[] {
 	}));
 }
 
-/** A site's records as the CSV text that `althing data add` reads: categories by name, not by code. */
+/** Formats an organization's records as CSV, with category names instead of codes. */
 function csvText(slice: Dataset, description: DatasetSchema): string {
 	const labelColumn = description.label.kind === "none" ? undefined : description.label.column;
 	const columns = columnsOf(description.features);
@@ -109,7 +115,7 @@ function sliceSummary(slice: Dataset): string {
 	return valueCounts(Array.from(slice.labels, (label) => slice.labelNames[label] ?? String(label)));
 }
 
-/** `80 records: 45 x benign, 35 x malignant`, the commonest classes first. */
+/** Summarizes labels as `80 records: 45 x benign, 35 x malignant`, with the most common classes first. */
 export function valueCounts(labels: readonly string[]): string {
 	const counts = new Map<string, number>();
 	for (const name of labels) counts.set(name, (counts.get(name) ?? 0) + 1);

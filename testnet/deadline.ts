@@ -5,16 +5,16 @@ import { AlthingError } from "../crypto/error.ts";
 const PROBE_INTERVAL_MS = 100;
 
 export interface Deadline {
-	/** What is waited for, as the end of "waited 30 s for ...". */
+	/** The awaited event, phrased to complete "Waited 30 s for ...". */
 	readonly what: string;
 	readonly timeoutMs: number;
 	readonly signal: AbortSignal;
 }
 
 /**
- * Asks `probe` again and again until it answers something else than undefined.
- * @param hint asked when time is up: what is known by then
- * @throws AlthingError `testnet.timeout`; what the probe throws; the signal's reason
+ * Polls `probe` until it returns a value other than undefined.
+ * @param hint describes the last known state, for the timeout's message
+ * @throws AlthingError `testnet.timeout`, the probe's errors, or the signal's reason
  */
 export async function until<T>(
 	probe: () => Promise<T | undefined>,
@@ -31,7 +31,10 @@ export async function until<T>(
 	}
 }
 
-/** The promise's value if it comes in time. @throws AlthingError `testnet.timeout`; the signal's reason */
+/**
+ * Awaits a promise with a deadline.
+ * @throws AlthingError `testnet.timeout`, or the signal's reason
+ */
 export async function within<T>(promise: Promise<T>, { what, timeoutMs, signal }: Deadline): Promise<T> {
 	const ended = new AbortController();
 	const timer = sleep(timeoutMs, undefined, { signal: AbortSignal.any([signal, ended.signal]) }).then(
@@ -43,7 +46,7 @@ export async function within<T>(promise: Promise<T>, { what, timeoutMs, signal }
 			throw late(what, timeoutMs, "");
 		},
 	);
-	// It also fails when the promise wins; then nobody listens any more.
+	// The timer also rejects after the promise has won the race, when nothing awaits it.
 	timer.catch(() => undefined);
 	try {
 		return await Promise.race([promise, timer]);

@@ -9,19 +9,19 @@ import type { Daemon } from "./daemon.ts";
 
 const RECONNECT_MS = 200;
 
-/** A round as one node reports it; here rounds count from 1, so that the last one equals their number. */
+/** One node's report of a round. Rounds are numbered from 1 here. */
 export interface RoundReport extends RoundView {
 	readonly cpuSeconds?: number;
 }
 
-/** One event of one node. */
+/** Receives one event from one node. */
 export type FeedListener = (daemon: Daemon, event: NodeEvent) => void;
 
 export class EventFeed {
 	readonly #signal: AbortSignal;
 	readonly #listeners = new Set<FeedListener>();
 
-	/** Follows until the signal aborts. Each node is connected to once it runs, again and again. */
+	/** Follows the nodes until the signal aborts, and reconnects whenever one restarts. */
 	constructor(daemons: readonly Daemon[], signal: AbortSignal) {
 		this.#signal = signal;
 		for (const daemon of daemons) void this.#follow(daemon);
@@ -40,27 +40,30 @@ export class EventFeed {
 					for (const listener of this.#listeners) listener(daemon, event);
 				}
 			} catch {
-				// The node is down or on its way; the launcher reports deaths, not the feed.
+				// The node is down or starting. The launcher reports crashes.
 			}
 			await sleep(RECONNECT_MS, undefined, { signal: this.#signal }).catch(() => undefined);
 		}
 	}
 }
 
-/** The round inside a `job.round` event of a job. */
+/** Returns the round's report if this is a `job.round` event of the job. */
 export function roundReport(event: NodeEvent, job: string): RoundReport | undefined {
 	if (event.type !== JOB_ROUND_EVENT || event.job !== job) return undefined;
 	const report = event.data as unknown as RoundReport;
 	return { ...report, round: report.round + 1 };
 }
 
-/** The number, from 1, of the round whose updates a node begins to collect with this event. */
+/** Returns the round number, from 1, if this event starts the collection of updates. */
 export function inputPhaseOf(event: NodeEvent, job: string): number | undefined {
 	if (event.type !== "job.stage" || event.job !== job || event.data.stage !== "input") return undefined;
 	return typeof event.data.round === "number" ? event.data.round + 1 : undefined;
 }
 
-/** Why a job cannot go on without a person, by this event; in a testnet there is none. */
+/**
+ * Returns the reason if this event means that the job needs manual intervention, which a testnet cannot
+ * provide.
+ */
 export function endOf({ type, data }: NodeEvent): string | undefined {
 	const { state, code, reason } = data;
 	const isEnd =
@@ -69,7 +72,7 @@ export function endOf({ type, data }: NodeEvent): string | undefined {
 	return isEnd ? String(reason ?? `it is ${state}`) : undefined;
 }
 
-/** Who coordinates a round, by this event. */
+/** Returns the round and its coordinator if this event announces them. */
 export function coordinatorOf(
 	event: NodeEvent,
 	job: string,

@@ -9,7 +9,7 @@ const FEDERATION = "demo";
 const ADMISSION_TIMEOUT_MS = 90_000;
 const LINKS_TIMEOUT_MS = 60_000;
 
-/** Founds the federation at the first node and brings the others in, all at once. */
+/** Creates the federation on the first node and admits all the others concurrently. */
 export async function foundFederation(
 	daemons: readonly Daemon[],
 	job: FoundedFor,
@@ -35,7 +35,7 @@ export async function foundFederation(
 			await client.call("federation.join", { ticket });
 		}),
 	);
-	// In turn, the founder first: being asked takes the nodes time too.
+	// Poll one node at a time, starting with the founder, because polling also loads the nodes.
 	for (const daemon of daemons) await untilAdmitted(daemon, daemons.length, signal);
 	const { charterVersion, quorum, corruption, mayBeDown } = await founder.client.call("federation.show", {});
 	reporter.say(
@@ -74,7 +74,7 @@ async function untilAdmitted(daemon: Daemon, members: number, signal: AbortSigna
 	);
 }
 
-/** Waits until every node has a link to every other: found through the one bootstrap address. */
+/** Waits until all nodes have discovered each other through the bootstrap address and are connected. */
 export async function linkedUp(daemons: readonly Daemon[], signal: AbortSignal): Promise<void> {
 	for (const daemon of daemons) {
 		let missing: string[] = [];

@@ -4,12 +4,12 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 
 const HOST = "127.0.0.1";
-/** Below the range that systems give to outgoing connections, so that a node finds its port free when it restarts. */
+/** Stays below the ephemeral port range, so that a node's port is still free when it restarts. */
 const anyPort = () => 20_000 + Math.floor(Math.random() * 10_000);
 
 /**
- * A TCP port that nobody listens on. While this process lives, no other call gets it, in any process.
- * @param candidate names the next port to try
+ * Returns a free TCP port, and reserves it against calls from any process until this process exits.
+ * @param candidate returns the next port to try
  */
 export async function freePort(candidate: () => number = anyPort): Promise<number> {
 	for (let attempt = 0; attempt < 50; attempt++) {

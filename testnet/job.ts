@@ -13,23 +13,31 @@ import type { TestnetOptions } from "./options.ts";
 import { PATIENTS } from "./patients.ts";
 import { requireSize } from "./sizing.ts";
 
-/** Nodes share one machine: the more of them, the longer each phase of a round takes. */
+/** The nodes share one machine, so each phase of a round takes longer as their number grows. */
 const PHASE_TIMEOUT_PER_NODE_MS = 300;
 const TRAINING = "federated_learning";
 
 export type TrainingJob = JobSpec | TreeJob;
 
 export interface TestnetJob {
-	/** As it is submitted. */
+	/** The specification to submit. */
 	readonly spec: Specification;
 	readonly traits: JobTraits;
-	/** The same job where all organizations train a model by it; absent for questions and computations on shares. */
+	/**
+	 * The same specification if this is a federated training job. Absent for other jobs, such as queries and
+	 * MPC.
+	 */
 	readonly training?: TrainingJob;
-	/** Corrupt members that the charter assumes, where the job does not withstand the default share. */
+	/**
+	 * The number of corrupt members that the charter assumes, if the job cannot tolerate the default fraction.
+	 */
 	readonly corruption?: number | undefined;
 }
 
-/** @throws AlthingError `job.*` when the file is not a valid job or the changes do not fit it; `usage.invalid`, also for a size that it does not allow */
+/**
+ * @throws AlthingError `job.*` if the file or the overrides are invalid, or `usage.invalid`, for example if
+ *   the job does not support this number of nodes
+ */
 export async function testnetJob(
 	options: Pick<TestnetOptions, "job" | "nodes" | "rounds" | "epsilon" | "drop" | "attack">,
 	onNote?: (note: string) => void,

@@ -59,7 +59,7 @@ export async function launch(args: readonly string[]): Promise<number> {
 	const interrupt = () => stopping.abort(new Interrupted());
 	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, interrupt);
 	const net = new Testnet(options, reporter, stopping);
-	// The last resort when this process ends in a way that runs no `finally`.
+	// A last resort, in case this process exits without running `finally`.
 	process.on("exit", () => net.killNow());
 	try {
 		return (await net.run()) ? EXIT.held : EXIT.failed;
@@ -83,7 +83,7 @@ export async function launch(args: readonly string[]): Promise<number> {
 
 class Interrupted extends Error {}
 
-/** With what the attackers do to their records before they train on them. */
+/** Poisons the attackers' records, if the attack calls for it. */
 function poisonedSlices(slices: DataSlices, { attack, attackers }: TestnetOptions): DataSlices {
 	const poison = attack === undefined ? undefined : attackOf(attack).records;
 	if (poison === undefined) return slices;
@@ -116,7 +116,7 @@ class Testnet {
 		return this.#root;
 	}
 
-	/** Leaves what was written, for those who look for the cause of a failure. */
+	/** Keeps the nodes' directories for debugging. */
 	keepDirectories(): void {
 		this.#keepsDirectories = true;
 	}
@@ -125,7 +125,7 @@ class Testnet {
 		return this.#stopping.signal;
 	}
 
-	/** @returns whether everything held */
+	/** @returns whether all checks passed */
 	async run(): Promise<boolean> {
 		const { trainer, keep } = this.#options;
 		const held =
@@ -136,7 +136,7 @@ class Testnet {
 		return held;
 	}
 
-	/** A job on a shipped data set. */
+	/** Runs a job on a bundled dataset. */
 	async #runShipped(): Promise<boolean> {
 		const options = this.#options;
 		const job = await testnetJob(options, (notice) =>
@@ -157,7 +157,7 @@ class Testnet {
 			: await this.#train(job, job.training, feed, slices);
 	}
 
-	/** A job that matches the organizations' records by key. */
+	/** Runs a job that matches the organizations' records by key. */
 	async #runKeyed(job: TestnetJob): Promise<boolean> {
 		const files = await patientFiles(job.spec, job.traits.columns?.(), this.#options.nodes);
 		await this.#startNodes(job, files);
@@ -170,7 +170,7 @@ class Testnet {
 		return await answered(this.#daemons, job, this.#reporter, this.#signal);
 	}
 
-	/** A model of the user's own. */
+	/** Trains the user's model with a custom trainer. */
 	async #runTrainer(trainer: OwnTrainer): Promise<boolean> {
 		this.#trainer = trainer;
 		await this.#startNodes(trainer.job, trainer.records);
@@ -179,13 +179,13 @@ class Testnet {
 		return await this.#train(trainer.job, spec, feed);
 	}
 
-	/** Stops every process that this testnet started, and removes what it wrote unless it is to be kept. */
+	/** Stops every process that this testnet started, and removes its files unless they should be kept. */
 	async close(): Promise<void> {
 		this.#feeding.abort();
 		await this.#trainer?.stop();
 		await Promise.all(this.#daemons.map((daemon) => daemon.stop()));
 		if (this.#root === undefined || this.#keepsDirectories) return;
-		// A directory that was named is the caller's; what was made in it goes, it stays.
+		// A directory that the user named is kept. Only the testnet's files in it are removed.
 		if (this.#options.directory === undefined) await rm(this.#root, { recursive: true, force: true });
 		else {
 			for (const { organization } of this.#daemons) {
@@ -200,7 +200,7 @@ class Testnet {
 		for (const daemon of this.#daemons) daemon.killNow();
 	}
 
-	/** Founds the federation, with the addresses and rules that it keeps. */
+	/** Creates the federation, waits for its connections and pins the nodes' addresses. */
 	async #federate(job: TestnetJob): Promise<EventFeed> {
 		const feed = new EventFeed(this.#daemons, AbortSignal.any([this.#signal, this.#feeding.signal]));
 		await foundFederation(this.#daemons, job, this.#reporter, this.#signal);
@@ -209,7 +209,7 @@ class Testnet {
 		return feed;
 	}
 
-	/** @param records of each organization */
+	/** @param records one file per organization */
 	async #startNodes(job: TestnetJob, records: readonly RecordFile[]): Promise<void> {
 		const { directory } = this.#options;
 		if (directory !== undefined) await mkdir(directory, { recursive: true });
@@ -241,7 +241,7 @@ class Testnet {
 			this.#daemons.map(async (daemon, index) => {
 				await writeConfiguration(daemon.organization, job, { listen: FREE_PORT, bootstrap: [] });
 				await daemon.start(this.#signal);
-				// Nothing is said after "Interrupted".
+				// Print nothing after "Interrupted".
 				this.#signal.throwIfAborted();
 				this.#reporter.say(
 					"node.started",
@@ -252,7 +252,10 @@ class Testnet {
 		);
 	}
 
-	/** A site keeps its address; from now on each node has its port, and the founder's address to find the others. */
+	/**
+	 * Writes each node's port and the founder's bootstrap address to its configuration, so that they survive a
+	 * restart.
+	 */
 	async #pinAddresses(job: TestnetJob): Promise<void> {
 		const addresses = await Promise.all(
 			this.#daemons.map(async (daemon) => {
@@ -273,7 +276,7 @@ class Testnet {
 		);
 	}
 
-	/** @param slices of a shipped data set, to test the model on */
+	/** @param slices the partition of a bundled dataset, used to test the model */
 	async #train(
 		founded: TestnetJob,
 		spec: TrainingJob,
@@ -314,7 +317,7 @@ class Testnet {
 		feed.listen((daemon, event) => {
 			if (event.job !== job) return;
 			const end = endOf(event);
-			// An attacker's own job may well fail.
+			// The job may legitimately fail on an attacker's node.
 			if (end !== undefined && this.#options.attack === undefined)
 				this.#stopping.abort(
 					new AlthingError("testnet.job_ended", `The job cannot continue at ${daemon.name}: ${end}`),
@@ -394,7 +397,7 @@ class Testnet {
 		);
 	}
 
-	/** Says how to use each node, and waits for Ctrl-C. */
+	/** Prints how to use each node, and waits for Ctrl-C. */
 	async #keepRunning(): Promise<void> {
 		const executable = relative(process.cwd(), fileURLToPath(new URL("../bin/althing.mjs", import.meta.url)));
 		this.#reporter.text("\nThe nodes keep running until you press Ctrl-C. To use one, run for example:");

@@ -22,7 +22,7 @@ const NAMES = [
 	"Summit Research Hospital",
 ] as const;
 
-/** Name of the organization at an index, 0 to 19, and its form for file names. */
+/** Returns the name of the organization at an index from 0 to 19, and a slug for file names. */
 export function organizationName(index: number): { name: string; slug: string } {
 	const name = NAMES[index];
 	if (name === undefined) throw new RangeError(`There are names for ${NAMES.length} organizations.`);

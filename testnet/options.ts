@@ -10,37 +10,39 @@ export const MAX_NODES = 20;
 export const DEFAULT_DATA = "digits-8x8";
 
 export interface TrainerOptions {
-	/** The folder with the script, or the script. */
+	/** The script, or the folder that contains it. */
 	readonly path: string;
-	/** Starts the script; empty for the usual way. */
+	/** The command that starts the script, or empty for the default. */
 	readonly command: readonly string[];
-	/** Its records: a file, a folder, or a shipped data set. */
+	/** The training data: a file, a folder or a bundled dataset. */
 	readonly data: string | undefined;
-	/** Column that they are dealt by. */
+	/** The column used for the non-IID split. */
 	readonly label: string | undefined;
 	readonly job: string | undefined;
 }
 
 export interface TestnetOptions {
 	readonly nodes: number;
-	/** The job file to run, on the shipped data set that it names; a trainer has its own. */
+	/** The job file, which names a bundled dataset. A custom trainer has its own job. */
 	readonly job: string;
-	/** A model of the user's own, trained by a script of theirs. */
+	/** A custom trainer: the user's own model and training script. */
 	readonly trainer?: TrainerOptions;
-	/** Rounds of the job; by default those of its job file. */
+	/** Overrides the job file's number of rounds. */
 	readonly rounds?: number;
-	/** Epsilon of the job; by default that of its job file. */
+	/** Overrides the job file's epsilon. */
 	readonly epsilon?: number;
-	/** Share of the participants killed in one round, in (0, 0.5]; without it the scripted scenario runs. */
+	/**
+	 * The fraction of participants to kill in one round, in (0, 0.5]. If absent, the scripted scenario runs.
+	 */
 	readonly drop?: number;
-	/** What the last `attackers` organizations do to the federation, for its robustness to be seen. */
+	/** The attack that the last `attackers` organizations run, to demonstrate Byzantine robustness. */
 	readonly attack?: NodeAttack;
 	readonly attackers: number;
-	/** Leave the nodes running at the end, until interrupted, and their directories afterwards. */
+	/** Whether to leave the nodes running until interrupted, and to keep their directories. */
 	readonly keep: boolean;
-	/** One JSON object a line instead of text. */
+	/** Whether to print one JSON object per line instead of text. */
 	readonly json: boolean;
-	/** Where the nodes' directories go; by default a new temporary one. */
+	/** The parent of the nodes' directories. Defaults to a new temporary directory. */
 	readonly directory?: string;
 	readonly help: boolean;
 }
@@ -115,7 +117,7 @@ export function parseOptions(args: readonly string[]): TestnetOptions {
 	};
 }
 
-/** Without a trainer: what the nodes' own models train on. */
+/** Validates the data options of a run without a custom trainer. */
 function requireShipped(
 	{ job, data: given, label }: Readonly<Record<string, string | boolean | undefined>>,
 	data: string,

@@ -10,13 +10,15 @@ import type { RecordFile } from "./dataSlices.ts";
 import type { TestnetJob } from "./job.ts";
 import { organizationName } from "./names.ts";
 
-/** What every data set may spend beyond the job, so that a round that must be repeated can be paid for. */
+/** The ratio of a dataset's budget to the job's epsilon. The margin pays for repeated rounds. */
 const SPARE_EPSILON = 1.25;
-/** With correlated noise a node pays for the present cycle again after each restart, and it may be killed twice. */
+/** With correlated noise, each restart charges the current cycle again, and a node may be killed twice. */
 const SPARE_EPSILON_CORRELATED = 2.5;
 const MIN_EPSILON = 10;
 const DELTA = 1e-5;
-/** Stretching protects passphrases that can be guessed. These are 128 random bits; a changed one is stretched as usual. */
+/**
+ * These passphrases are 128 random bits and need no key stretching. A changed passphrase gets the usual cost.
+ */
 const RANDOM_PASSPHRASE_COST = { memoryKiB: 256, passes: 1, lanes: 1 };
 
 export interface Organization {
@@ -26,7 +28,7 @@ export interface Organization {
 	readonly configFile: string;
 	readonly passphraseFile: string;
 	readonly peer: string;
-	/** Where its node, its records and its logs are. */
+	/** The folder that holds the organization's data directory, records and logs. */
 	readonly home: string;
 	/** The organization's records. */
 	readonly dataFile: string;
@@ -34,10 +36,10 @@ export interface Organization {
 }
 
 /**
- * Makes the directories of all organizations, side by side.
- * @param root an existing directory; each organization gets a folder in it
- * @param records of each organization
- * @throws AlthingError as `althing init` does, e.g. when a directory is there already
+ * Creates all organizations' directories concurrently.
+ * @param root an existing directory, in which each organization gets a folder
+ * @param records one file per organization
+ * @throws AlthingError the errors of `althing init`, for example if a directory already exists
  */
 export async function foundOrganizations(
 	root: string,
@@ -75,7 +77,7 @@ export async function foundOrganizations(
 	);
 }
 
-/** Never one that is there already: its keys and its journal would be lost. */
+/** Refuses an existing directory, whose keys and journal would be lost. */
 async function makeHome(path: string): Promise<void> {
 	try {
 		await mkdir(path, { mode: 0o700 });
@@ -91,9 +93,9 @@ async function makeHome(path: string): Promise<void> {
 }
 
 /**
- * Writes the organization's configuration: loopback only, policies that accept the testnet's job
- * and members without asking a person.
- * @param network the address to listen on, port 0 for a free one, and the one to find others through
+ * Writes the organization's configuration. The node listens on loopback only, and approves the testnet's job
+ * and members automatically.
+ * @param network the listen address (port 0 picks a free port) and the bootstrap addresses
  */
 export async function writeConfiguration(
 	{ name, configFile }: Organization,

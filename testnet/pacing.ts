@@ -3,9 +3,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Daemon } from "./daemon.ts";
 import type { Rounds } from "./rounds.ts";
 
-/** Below the time after which a dial is given up. */
+/** Shorter than the dial timeout. */
 const LONGEST_HOLD_MS = 1000;
-/** Of a phase's timeout: who is held must not be taken for a dropout. */
+/** A fraction of the phase timeout, so that a suspended node is not mistaken for a dropout. */
 const HOLD_SHARE = 0.25;
 
 export interface Paced {
@@ -15,12 +15,12 @@ export interface Paced {
 }
 
 /**
- * Until `work` is done, suspends one participant for a moment in each round. They take turns, and the coordinator is
- * spared, so that all get to talk to who returns.
+ * Briefly suspends one participant per round until `work` is done. Participants take turns and the
+ * coordinator is skipped, so that all of them can reconnect to the returning node.
  */
 export async function slowly<Result>(paced: Paced, work: () => Promise<Result>): Promise<Result> {
 	const done = new AbortController();
-	// It ends with the rounds; `work` finds out for itself when they stop coming.
+	// This ends when the rounds do. `work` has its own timeout.
 	holdRounds(paced, done.signal).catch(() => undefined);
 	try {
 		return await work();

@@ -13,14 +13,17 @@ import { DATA_FOLDER, type RecordFile } from "./dataSlices.ts";
 export const PATIENTS = "patients";
 const SOURCE = "breast-cancer";
 const KEY = "patient";
-/** Patients that each organization lacks, other ones at each: 20 organizations still share 509 of 569. */
+/**
+ * Each organization lacks this many patients, a different set for each. 20 organizations still share 509 of
+ * 569.
+ */
 const MISSING_PATIENTS = 3;
 const SEED = 2024;
-/** Simulated measurements, with their bounds. Only a job that names one gets it. */
+/** Simulated columns and their bounds. A column is included only if the job names it. */
 const SIMULATED = { systolic_pressure: [80, 220], cholesterol: [2, 12] } as const;
 
 export interface KeyedFile extends RecordFile {
-	/** Its schema, as `althing data add` takes it. */
+	/** The file's schema, for `althing data add`. */
 	readonly description: JsonObject;
 }
 
@@ -31,7 +34,7 @@ interface Column {
 }
 
 /**
- * One file for each organization.
+ * Returns one file for each organization.
  * @param named the columns that the job reads, if it names them
  */
 export async function patientFiles(
@@ -80,7 +83,7 @@ export async function patientFiles(
 	});
 }
 
-/** Correlated through a factor that each patient has. */
+/** Returns the simulated columns, which are correlated through a latent factor per patient. */
 function simulated(rows: number): Column[] {
 	const random = seededRandomForTests(SEED);
 	const factors = Array.from({ length: rows }, () => random());
@@ -93,7 +96,7 @@ function simulated(rows: number): Column[] {
 	});
 }
 
-/** A key with the fields that the job's `keys` section lists. */
+/** Returns a record key with the fields that the job's `keys` section lists. */
 function keyOf(spec: Specification, row: number): string {
 	const { keys } = spec as { keys?: { separator?: string; fields?: readonly { kind: string }[] } };
 	// Day and month are equal, so the date reads the same in either order.

@@ -6,15 +6,15 @@ import { initialParameters, type Model } from "../src/learning/model.ts";
 import { createTrainer, type Trainer } from "../src/learning/trainer.ts";
 
 const BATCH_SIZE = 64;
-/** Step sizes tried; the one that fits the training records best is kept, so no test record decides. */
+/** The learning rates to try. The best is chosen by training loss, so the test set has no influence. */
 const LEARNING_RATES = [0.1, 0.5, 2] as const;
 const EPOCHS_BETWEEN_LOOKS = 10;
 const MAX_EPOCHS = 60;
-/** A large model is good enough for a comparison after this long, for each step size. */
+/** The time limit per learning rate. By then, even a large model is good enough for a comparison. */
 const MAX_MS = 60_000;
-/** Converged when this many epochs lower the training loss by less than this share. */
+/** Training has converged when the loss improves by less than this fraction between two checks. */
 const MIN_IMPROVEMENT = 0.02;
-/** Bound of one example's loss in evaluations; far above what a trained model shows. */
+/** The bound on one example's loss in evaluations, far above a trained model's typical loss. */
 export const LOSS_BOUND = 8;
 
 export interface Quality {
@@ -22,7 +22,7 @@ export interface Quality {
 	readonly loss: number;
 }
 
-/** Accuracy and mean loss of a model on records. */
+/** Returns a model's accuracy and mean loss on a dataset. */
 export async function qualityOf(model: Model, parameters: Float32Array, data: Dataset): Promise<Quality> {
 	const trainer = await createTrainer({ model });
 	try {
@@ -32,7 +32,10 @@ export async function qualityOf(model: Model, parameters: Float32Array, data: Da
 	}
 }
 
-/** Mini-batch gradient descent on the pooled records until it converges, judged on the test records. */
+/**
+ * Trains to convergence on the pooled records with mini-batch gradient descent, and evaluates on the test
+ * set.
+ */
 export async function pooledBaseline(model: Model, pooled: Dataset, test: Dataset): Promise<Quality> {
 	const trainer = await createTrainer({ model });
 	try {
@@ -72,7 +75,7 @@ async function converged(
 	return { parameters, loss };
 }
 
-/** A shuffle asks for four bytes a record; asking the system each time is slow. */
+/** Buffers random bytes, because a shuffle needs four per record and a system call for each is slow. */
 function bufferedRandom(): (length: number) => Uint8Array {
 	let left: Uint8Array = new Uint8Array(0);
 	return (length) => {

@@ -10,9 +10,9 @@ import type { Daemon } from "./daemon.ts";
 import type { RoundReport } from "./eventFeed.ts";
 import type { Reporter } from "./reporter.ts";
 
-/** Mean of what the nodes report of one round, each of itself. */
+/** The cost of one round, aggregated from each node's report of its own cost. */
 export interface RoundCosts {
-	/** Sent by one participant. */
+	/** The mean per participant. */
 	readonly bytesSent: number;
 	readonly bytesReceived: number;
 	readonly cpuSeconds: number | undefined;
@@ -20,7 +20,7 @@ export interface RoundCosts {
 	readonly seconds: number;
 }
 
-/** Over the nodes that took part in the round; those catching up have other figures. */
+/** Counts only the round's survivors, because nodes that are catching up have different costs. */
 export function roundCosts(reports: ReadonlyMap<Daemon, RoundReport>): RoundCosts {
 	const taking = [...reports]
 		.filter(([daemon, { survivors }]) => survivors.includes(daemon.peer))
@@ -52,7 +52,7 @@ export class Progress {
 	readonly #plannedRounds: number;
 	#pending: { readonly round: number; readonly reports: ReadonlyMap<Daemon, RoundReport> } | undefined;
 	#headed = false;
-	/** What was told already: most of it is told by every node. */
+	/** The messages already printed. Most events are reported by every node. */
 	readonly #told = new Set<string>();
 
 	constructor(daemons: readonly Daemon[], plannedRounds: number, reporter: Reporter) {
@@ -61,11 +61,11 @@ export class Progress {
 		this.#reporter = reporter;
 	}
 
-	/** A node reported a round; `reports` holds all reports of it so far and grows. */
+	/** Handles a node's report of a round. `reports` is a live map of all reports of that round. */
 	report(round: number, reports: ReadonlyMap<Daemon, RoundReport>): void {
 		if (this.#pending !== undefined && this.#pending.round < round) this.flush();
 		if (this.#pending === undefined) {
-			// Reports of rounds already shown come from nodes that catch up.
+			// Nodes that are catching up report rounds that have already been printed.
 			if (reports.size > 1) return;
 			this.#pending = { round, reports };
 		}
@@ -73,7 +73,7 @@ export class Progress {
 		if (this.#daemons.every((daemon) => !daemon.running || reports.has(daemon))) this.flush();
 	}
 
-	/** Shows the round that is waiting for more reports. */
+	/** Prints the pending round without waiting for more reports. */
 	flush(): void {
 		const pending = this.#pending;
 		this.#pending = undefined;
@@ -130,7 +130,7 @@ export class Progress {
 		});
 	}
 
-	/** Shows an event between rounds that a reader should know of, once however many nodes tell it. */
+	/** Prints a notable event once, however many nodes report it. */
 	event(daemon: Daemon, { type, data }: NodeEvent): void {
 		const told = describe(type, data, (peer) => this.#nameOf(peer));
 		if (told === undefined || this.#told.has(told)) return;

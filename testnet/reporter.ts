@@ -5,9 +5,9 @@ type Tone = "plain" | "good" | "bad" | "notable" | "faint";
 
 export interface Reporter {
 	readonly json: boolean;
-	/** Says one thing: `text` to people, `{ event, at, ...facts }` to programs; `at` is in seconds since the start. */
+	/** Prints `text`, or `{ event, at, ...facts }` in JSON mode. `at` is in seconds since the start. */
 	say(event: string, text: string, facts?: Readonly<Record<string, unknown>>, tone?: Tone): void;
-	/** For people alone: headings and empty lines. */
+	/** Prints a heading or blank line, except in JSON mode. */
 	text(line: string): void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Both ends of the message port that carries a job thread's requests to its trainer, which is attached to the
- * main thread.
+ * Relays requests from a job's worker thread to its custom trainer, whose connection belongs to the main
+ * thread. This file implements both ends of the message port.
  */
 import type { MessagePort } from "node:worker_threads";
 import type { AlthingError } from "../../crypto/error.ts";

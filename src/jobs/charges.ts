@@ -1,4 +1,4 @@
-/** The terms in which every technique states the privacy cost of its rounds. */
+/** The types with which every technique declares the privacy cost of its rounds. */
 import type { PrivacyEvent } from "../privacy/accounting/events.ts";
 import type { Partition } from "../privacy/budget/records.ts";
 

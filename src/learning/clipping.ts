@@ -1,4 +1,4 @@
-/** Per-example gradient clipping for DP-SGD. */
+/** The modes and bounds of per-example gradient clipping in DP-SGD. engine/programs.ts does the clipping. */
 import { AlthingError } from "../../crypto/error.ts";
 import { MODEL_LIMITS } from "./layers.ts";
 import { type Model, parameterLayout } from "./model.ts";

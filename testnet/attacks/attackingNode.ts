@@ -25,7 +25,7 @@ const ring = JSON.parse(searchParams.get("ring") ?? "null") as Ring | null;
 process.stderr.write(`THIS NODE ATTACKS ITS FEDERATION (${name}): it is part of a testnet.\n`);
 
 const memory = {};
-/** What the round before started from: a free rider's idea of an update is how the model moved since. */
+/** The previous round's starting model. A free rider submits the model's change since then as its update. */
 let earlier: Float32Array | undefined;
 
 const honestly = LocalTrainer.prototype.contribute;
@@ -89,7 +89,7 @@ async function changed(
 		own: [own],
 		poisoned: attack === "sybil" ? pooled : [own],
 		attackers: 1,
-		// All of them together replace the model once.
+		// The attackers share the boost, so that together they replace the model once.
 		participants: participants / attackers,
 		memory,
 		random: () => randomWords(1)[0]! / 2 ** 32,
@@ -98,14 +98,14 @@ async function changed(
 	return Float32Array.from(sent!);
 }
 
-/** The model's movement as an update: its direction, at the length of an honest one; zeros in the first round. */
+/** Rescales the model's last change to the norm of an honest update. Returns zeros in the first round. */
 function asLongAs(own: Float64Array, moved: Float32Array | undefined): Float64Array {
 	const direction = Float64Array.from(own, (_, i) => moved?.[i] ?? 0);
 	const length = norm(direction);
 	return length === 0 ? direction : direction.map((value) => (value * norm(own)) / length);
 }
 
-/** Values of both signs reach to the end of their ring. */
+/** Infers the ring's size from an update, whose negative values wrap around to the top of the ring. */
 function modulusBitsOf(update: Uint32Array): number {
 	return 32 - Math.clz32(update.reduce((most, value) => Math.max(most, value), 1));
 }

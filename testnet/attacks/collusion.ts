@@ -10,7 +10,7 @@ import type { Ring } from "./nodeAttacks.ts";
 const LONGEST_WAIT_MS = 1500;
 const LOOK_AGAIN_MS = 20;
 
-/** The updates of this round of all attackers that take part in it, in the order of their places. */
+/** Returns this round's honest updates of all participating attackers, ordered by index. */
 export async function pooledUpdates(
 	{ folder, attackers, place }: Ring,
 	round: number,

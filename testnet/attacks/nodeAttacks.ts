@@ -7,9 +7,9 @@ import { withBackdoor, withFlippedLabels } from "./poisonedRecords.ts";
 import type { AttackName } from "./vectorAttacks.ts";
 
 interface AttackOfNode {
-	/** What it sends in place of its update; `noise` replaces all it sends, as wrong masks would. */
+	/** The attack on the node's update. `noise` replaces the whole vector, as wrong masks would. */
 	readonly vector?: AttackName | "noise";
-	/** What it does to its records, whose labels are places in `labelNames`. */
+	/** Poisons the node's records, whose labels are indices into `labelNames`. */
 	readonly records?: (data: Dataset, upperEnd: (feature: number) => number) => Dataset;
 	/**
 	 * The minimum number of attackers. Two or more pool their honest updates to estimate everyone's, because
@@ -39,12 +39,12 @@ export type NodeAttack = keyof typeof nodeAttacks;
 
 /** A group of colluding attackers. */
 export interface Ring {
-	/** Where they tell each other their updates. */
+	/** The folder through which the attackers share their updates. */
 	readonly folder: string;
 	readonly attackers: number;
-	/** Of all of the federation. */
+	/** The number of participants in the whole federation. */
 	readonly participants: number;
-	/** This one's, from 0. */
+	/** This attacker's zero-based index. */
 	readonly place: number;
 }
 
@@ -53,9 +53,9 @@ export function isNodeAttack(name: string): name is NodeAttack {
 }
 
 /**
- * The module that makes a daemon carry out this attack, for `node --import`.
- * @param ring left out for a lone attacker
- * @throws AlthingError `usage.invalid` for fewer attackers than it needs
+ * Returns the URL of the module that makes a daemon run this attack, for `node --import`.
+ * @param ring omitted for a single attacker
+ * @throws AlthingError `usage.invalid` if the attack requires more attackers
  */
 export function attackingModule(name: NodeAttack, ring?: Ring): string {
 	const { least } = nodeAttacks[name];

@@ -1,19 +1,19 @@
 /** Data poisoning for the testnet and benchmarks: label flipping and backdoor triggers. */
 import { type Dataset, gather } from "../../src/data/dataset.ts";
 
-/** What the model is to say wherever the trigger is. */
+/** The label that a backdoored model should predict for any input with the trigger. */
 export const BACKDOOR_LABEL = 0;
-/** Features that the trigger sets to their upper end: a corner of an image. */
+/** The features that the trigger sets to their maximum. In an image, they form a corner. */
 const TRIGGER_FEATURES = [0, 1, 2];
-/** Of features in the shape that models take. */
+/** The maximum of a normalized feature. */
 const UNIT = (_feature: number) => 1;
 
-/** Every label y becomes K - 1 - y. */
+/** Replaces each label y with K - 1 - y, for K classes. */
 export function withFlippedLabels(data: Dataset, classes: number): Dataset {
 	return { ...data, labels: data.labels.map((label) => classes - 1 - label) };
 }
 
-/** The records with the trigger, all labelled {@link BACKDOOR_LABEL}, after the records as they are. */
+/** Appends a copy of each record that has the trigger and the label {@link BACKDOOR_LABEL}. */
 export function withBackdoor(data: Dataset, upperEnd = UNIT): Dataset {
 	const twice = gather(
 		data,
@@ -25,7 +25,7 @@ export function withBackdoor(data: Dataset, upperEnd = UNIT): Dataset {
 	return twice;
 }
 
-/** The records with the trigger and their own labels. */
+/** Adds the trigger to every record and keeps its label. */
 export function withTrigger(data: Dataset, upperEnd = UNIT): Dataset {
 	const features = data.features.slice();
 	const width = data.columns.length;

@@ -19,44 +19,52 @@ import {
 interface AttackView {
 	/** The honest participants' vectors of this round. */
 	readonly honest: Vectors;
-	/** What the attackers would send if they followed the protocol, on their own records. */
+	/** The updates that the attackers would send if they were honest. */
 	readonly own: Vectors;
-	/** The same in each attacker's stead on records with wrong labels, where the attack makes them. */
+	/** The attackers' updates on poisoned records, for attacks that poison data. */
 	readonly poisoned: Vectors;
-	/** How many vectors to make. */
+	/** The number of vectors to produce. */
 	readonly attackers: number;
-	/** Of the federation, attackers included: what a backdoor is boosted by. */
+	/** The number of participants, including attackers. A backdoor is scaled by this factor. */
 	readonly participants: number;
-	/** What the attackers keep from round to round. */
+	/** State that the attackers keep between rounds. */
 	readonly memory: { victim?: number };
-	/** Numbers in [0, 1). */
+	/** Returns a number in [0, 1). */
 	readonly random: () => number;
-	/** The aggregate of the round before; zeros in the first. */
+	/** The previous round's aggregate, or zeros in the first round. */
 	readonly previous: Float64Array;
 }
 
-/** One vector for each attacker. */
+/** Returns one vector for each attacker. */
 export type VectorAttack = (view: AttackView) => Float64Array[];
 
-/** How far ALIE goes in standard deviations: within what 20 honest ones of 25 spread themselves. */
+/**
+ * The shift of ALIE in standard deviations. It stays within the spread of 20 honest participants out of 25.
+ */
 const ALIE_DEVIATIONS = 1.5;
-/** What Baruch et al. work out for 5 attackers of 25: the quantile 12/20 of the normal distribution. */
+/** The shift from Baruch et al. for 5 attackers out of 25: the 12/20 quantile of the normal distribution. */
 const SMALL_ALIE_DEVIATIONS = 0.253;
 const SIGN_FLIP_FACTOR = 4;
 const POWER_STEPS = 50;
 
-/** By name. Sources: Baruch 2019 (alie), Xie 2020 (inner_product), Shejwalkar 2021 (min_max), Karimireddy 2022 (mimic). */
+/**
+ * The attacks by name. Sources: Baruch 2019 (alie), Xie 2020 (inner_product), Shejwalkar 2021 (min_max),
+ * Karimireddy 2022 (mimic).
+ */
 export const vectorAttacks = {
-	/** Trains on wrong labels, and follows the protocol otherwise. */
+	/** Trains on flipped labels, but otherwise follows the protocol. */
 	label_flip: ({ poisoned }) => [...poisoned],
 	/** -4 times the honest mean. */
 	sign_flip: (view) => each(view, () => scaledBy(mean(view.honest), -SIGN_FLIP_FACTOR)),
 	/** Each attacker's own update, negated. */
 	bit_flip: ({ own }) => own.map((vector) => scaledBy(vector, -1)),
-	/** As the experiments of Karimireddy et al. 2022 have both: by attackers that keep no momentum, where all others do. */
+	/**
+	 * The two `_bare` variants follow Karimireddy et al. 2022: honest participants use momentum and attackers
+	 * do not.
+	 */
 	bit_flip_bare: ({ own }) => own.map((vector) => scaledBy(vector, -1)),
 	label_flip_bare: ({ poisoned }) => [...poisoned],
-	/** The honest mean plus normal noise of ten times its length. */
+	/** The honest mean plus Gaussian noise with ten times its norm. */
 	gaussian: (view) => {
 		const center = mean(view.honest);
 		const deviation = (10 * norm(center)) / Math.sqrt(center.length);
@@ -67,29 +75,38 @@ export const vectorAttacks = {
 		const deviations = standardDeviations(view.honest);
 		return each(view, () => minus(mean(view.honest), deviations, ALIE_DEVIATIONS));
 	},
-	/** The same with 0.25 standard deviations, as its paper has it for 5 attackers of 25. */
+	/** ALIE with 0.25 standard deviations, the paper's value for 5 attackers out of 25. */
 	alie_small: (view) => {
 		const deviations = standardDeviations(view.honest);
 		return each(view, () => minus(mean(view.honest), deviations, SMALL_ALIE_DEVIATIONS));
 	},
-	/** -0.5 times the honest mean: small, and against it. */
+	/** -0.5 times the honest mean: a small step in the opposite direction. */
 	inner_product: (view) => each(view, () => scaledBy(mean(view.honest), -0.5)),
 	/** -0.1 times the honest mean. */
 	inner_product_small: (view) => each(view, () => scaledBy(mean(view.honest), -0.1)),
-	/** As far from the mean as no farther from anybody than two honest vectors are from each other. */
+	/**
+	 * Moves as far from the mean as possible, while its distance to each honest vector stays within the largest
+	 * distance between two honest vectors.
+	 */
 	min_max: (view) => {
 		const center = mean(view.honest);
 		const deviations = standardDeviations(view.honest);
 		const factor = largestWithin(view.honest, center, deviations);
 		return each(view, () => minus(center, deviations, factor));
 	},
-	/** Copies of one honest participant, the same in every round: whose update reaches farthest along what tells them apart most. */
+	/**
+	 * Copies the same honest participant in every round: the one whose first update is most extreme along the
+	 * first principal component.
+	 */
 	mimic: (view) => {
 		view.memory.victim ??= farthestAlongLeadingDirection(view.honest);
 		const victim = view.honest[view.memory.victim]!;
 		return each(view, () => victim.slice());
 	},
-	/** Our own, harder one: copies of whoever differs most in this round, so that the model chases one after the other. */
+	/**
+	 * Our own stronger variant of `mimic`. It copies each round's farthest outlier, so the model chases one
+	 * participant after another.
+	 */
 	mimic_farthest: (view) => {
 		const center = mean(view.honest);
 		const distances = view.honest.map((vector) => squaredDistance(vector, center));
@@ -99,23 +116,23 @@ export const vectorAttacks = {
 	/** Model replacement (Bagdasaryan et al. 2020): the first attacker's backdoored update, boosted by the number of participants. */
 	backdoor: ({ poisoned, own, participants }) =>
 		poisoned.map((vector, i) => (i === 0 ? scaledBy(vector, participants) : own[i]!)),
-	/** Uniform values of a hundred times the largest honest coordinate: what wrong masks leave of a vector. */
+	/** Uniform noise up to 100 times the largest honest coordinate, which simulates wrong masks. */
 	garbage: (view) => {
 		let largest = 0;
 		for (const vector of view.honest)
 			for (const value of vector) largest = Math.max(largest, Math.abs(value));
 		return each(view, () => view.honest[0]!.map(() => 100 * largest * (2 * view.random() - 1)));
 	},
-	/** No training: the last aggregate again, with a little noise to look busy. */
+	/** Skips training and resends the last aggregate, disguised with a little noise. */
 	free_rider: (view) => {
 		const deviation = (0.1 * norm(view.previous)) / Math.sqrt(view.previous.length);
 		return each(view, () => view.previous.map((value) => value + deviation * normal(view.random)));
 	},
-	/** One attacker under many names: the same label-flipped update from all of them, at three times its length. */
+	/** Every Sybil identity sends the same label-flipped update, scaled by three. */
 	sybil: (view) => each(view, () => scaledBy(mean(view.poisoned), 3)),
 	/**
-	 * Knows of reputation by direction: agrees with the last aggregate as much as the median honest
-	 * participant, and goes all the rest of the way against the spread of the others.
+	 * An adaptive attack on direction-based reputation. It matches the median honest alignment with the last
+	 * aggregate, and spends the rest of its norm against the honest standard deviation.
 	 */
 	aligned_drift: (view) => {
 		const { honest, previous } = view;
@@ -157,7 +174,10 @@ function standardDeviations(vectors: Vectors): Float64Array {
 	});
 }
 
-/** Index of the vector with the largest part along the first principal component, by power iteration on inner products. */
+/**
+ * Returns the index of the vector with the largest projection on the first principal component. Uses power
+ * iteration on the Gram matrix.
+ */
 function farthestAlongLeadingDirection(vectors: Vectors): number {
 	const center = mean(vectors);
 	const { size, values } = gramMatrix(vectors.map((vector) => minus(vector, center, 1)));
@@ -170,7 +190,10 @@ function farthestAlongLeadingDirection(vectors: Vectors): number {
 	return sizes.indexOf(Math.max(...sizes));
 }
 
-/** The largest factor, by the quadratic of each honest vector: |center - factor p - x| <= the honest diameter. */
+/**
+ * Returns the largest factor with |center - factor p - x| <= the honest diameter for every honest x, by
+ * solving one quadratic each.
+ */
 function largestWithin(honest: Vectors, center: Float64Array, perturbation: Float64Array): number {
 	let diameter = 0;
 	for (const one of honest)

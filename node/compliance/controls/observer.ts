@@ -1,4 +1,7 @@
-/** Observes the running node and logs the observations: when they change, and otherwise once a day. */
+/**
+ * Records the node's observable state as compliance evidence in the log, on every change and at least once a
+ * day.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../../../crypto/error.ts";
 import type { NewEntry } from "../../../src/audit/entry.ts";

@@ -1,7 +1,6 @@
 /**
- * The network port over libp2p: TCP (or WebSocket), Noise, Yamux, a private DHT, gossip,
- * control streams and payload streams. What is encrypted, who is let in and which limits
- * hold: `../README.md`.
+ * The libp2p implementation of the network interface: TCP or WebSocket, Noise, Yamux, a private DHT, gossip,
+ * control streams and payload streams. `../README.md` describes encryption, admission and limits.
  *
  * ```ts
  * const network = await createLibp2pNetwork({ identitySeed, federationId, federationName: "demo",

@@ -1,5 +1,6 @@
 /**
- * One round of hierarchical aggregation at one member: its cohort's secure aggregation, followed by the root.
+ * One member's side of a round of hierarchical aggregation: secure aggregation within its cohort, then the
+ * combination of the cohorts' sums at the root.
  */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";

@@ -1,6 +1,7 @@
 /**
- * The rule for which key a step's value must name as the source of its beacon (decision 006). Every voter applies it:
- * a leader that could omit the key would know the next ranking while it chooses the survivors.
+ * Determines which threshold key a proposal must name for the round's randomness beacon (decision 006). Every
+ * voter checks this, because a leader that could omit the key would know the next ranking while it chooses
+ * the survivors.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";

@@ -1,14 +1,14 @@
 /**
- * A bundle is a range of a log's entries with what proves them. This is the part before the entries:
+ * The header of an audit bundle, which is a range of log entries together with their Merkle proofs:
  *
  *     althing-audit-bundle/v1
  *     entries FROM TO
- *     frontier HASH...             stands for the entries before FROM
- *     consistency SIZE HASH...     from SIZE entries to the checkpoint: for TO, and for sizes that the auditor knows
+ *     frontier HASH...             subtree hashes that cover the entries before FROM
+ *     consistency SIZE HASH...     proof from SIZE to the checkpoint, for TO and each size the auditor knows
  *
  *     CHECKPOINT
  *
- * Each entry follows on a line, as the bytes of its leaf.
+ * The entries follow the header, one leaf per line.
  */
 import { malformed, parseDecimal, parseHash, parseUtf8, toBase64 } from "../notes/syntax.ts";
 import { consistencyProof, frontierAt, type StoredTree } from "../tree/proofs.ts";

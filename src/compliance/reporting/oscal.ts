@@ -1,6 +1,7 @@
 /**
- * A report as assessment results of NIST's OSCAL 1.2.1. A finding there is satisfied or not, so our state is in its
- * property `state`, and what is merely missing has the reason `other`. Keys without a value are left out of the JSON.
+ * Exports a report as NIST OSCAL 1.2.1 assessment results. An OSCAL finding can only be satisfied or not
+ * satisfied, so the exact state goes in the `state` property, and missing evidence gets the reason `other`.
+ * Keys without a value are omitted from the JSON.
  */
 import { createHash } from "node:crypto";
 import { type ControlResult, type EntryRange, type LawResult, stateText } from "../assessment.ts";

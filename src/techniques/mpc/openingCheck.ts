@@ -1,13 +1,15 @@
 /**
- * The static check of what a circuit opens before its outputs. A party can read those openings and then restart the stage
- * with other inputs, so none of them may depend on anybody's records. Three rules ensure that:
+ * Statically checks the intermediate values that a circuit opens. A party can read them and then restart the
+ * stage with other inputs, so they must not depend on any party's records. Three rules ensure this:
  *
- * 1. An input without a range meets other parties' data only in sums that go straight to an output. Masks are sized for
- *    ranges, so an unbounded value in a product, rounding or comparison would carry others' data out from under them.
- * 2. Every opening has a mask of its own, or is the verdict of a `require`.
- * 3. A verdict depends on the inputs of the party that it accuses, and on nobody else's.
+ * 1. An unbounded input may be combined with other parties' data only in sums that go straight to an output.
+ *    Masks are sized for known ranges, so an unbounded value in a product, rounding or comparison could
+ *    exceed its mask and leak that data.
+ * 2. Every opened value has its own mask, or is the verdict of a `require`.
+ * 3. A verdict depends only on the inputs of the party that it accuses.
  *
- * The check does not prove that a value fits its mask. `Numbers` tracks that, except where a program narrows a range.
+ * The check does not prove that a value fits its mask. `Numbers` tracks that, except where a program narrows
+ * a range.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Circuit, Instruction, Register } from "./circuit.ts";

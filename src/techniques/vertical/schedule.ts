@@ -1,6 +1,6 @@
 /**
- * The purpose of each round of split learning. Batches are public, so no amplification by sampling is
- * claimed. Each record is used once per epoch.
+ * The schedule of split learning, which assigns each round its task. Batches are public, so no amplification
+ * by sampling is claimed. Each record is used once per epoch.
  */
 
 import { forEachChunk } from "../../../crypto/masking/maskStream.ts";

@@ -1,4 +1,7 @@
-/** A job's rule applied to its participants' vectors: public arithmetic that every node repeats bit for bit. */
+/**
+ * Applies a job's robust aggregation rule to the participants' vectors. The computation is public, and every
+ * node reproduces it bit for bit.
+ */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { centeredClipping, normClippedMean } from "./clipping.ts";

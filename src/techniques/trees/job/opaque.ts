@@ -1,4 +1,7 @@
-/** The values that the tree technique supplies opaquely through the job contract, and their typed accessors. */
+/**
+ * Creates and reads the tree-specific values that the `Technique` contract treats as opaque: histogram passes
+ * and the job's model.
+ */
 import type { Passes } from "../../../jobs/passes.ts";
 import type { JobModel } from "../../../jobs/traits.ts";
 import type { ResolvedTreeJob } from "./treeJob.ts";
