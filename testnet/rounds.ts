@@ -7,7 +7,7 @@ import type { EventFeed, RoundReport } from "./eventFeed.ts";
 import { roundReport } from "./eventFeed.ts";
 import type { TrainingJob } from "./job.ts";
 
-/** A round may be tried several times around a kill: phases run into their timeouts, terms change. */
+/** A round may need several attempts after a kill, as phases time out and coordinators change. */
 const MIN_ROUND_TIMEOUT_MS = 90_000;
 const PHASES_OF_A_ROUND = 10;
 
@@ -19,12 +19,12 @@ export class Rounds {
 	readonly #waiters = new Set<(round: RoundReport) => void>();
 	readonly #onReport: (daemon: Daemon, report: RoundReport, isFirst: boolean) => void;
 	#latest: RoundReport | undefined;
-	/** Rounds whose survivors two nodes name differently; stays empty. */
+	/** The rounds in which two nodes reported different survivors. This must stay empty. */
 	readonly disagreements: number[] = [];
-	/** Rounds that the testnet has held up: their times say nothing. */
+	/** The rounds that the testnet slowed down, whose timings are meaningless. */
 	readonly slowed = new Set<number>();
 
-	/** @param onReport told each node's report of each round, once */
+	/** @param onReport called once for each node's report of each round */
 	constructor(
 		feed: EventFeed,
 		job: string,
@@ -43,7 +43,7 @@ export class Rounds {
 		});
 	}
 
-	/** The newest agreed round, as the first node to report it saw it. */
+	/** The latest agreed round, as first reported. */
 	get latest(): RoundReport | undefined {
 		return this.#latest;
 	}
@@ -59,9 +59,9 @@ export class Rounds {
 	}
 
 	/**
-	 * The first round to come that is as wanted; the latest one counts.
-	 * Each further round gets its own time to come.
-	 * @throws AlthingError `testnet.timeout` when rounds stop coming, `testnet.too_few_rounds` when none is left
+	 * Waits for the first round that satisfies `wanted`, starting with the latest. The timeout restarts with
+	 * each round.
+	 * @throws AlthingError `testnet.timeout` if the job stalls, or `testnet.too_few_rounds` if it ends first
 	 */
 	async next(what: string, wanted: (round: RoundReport) => boolean): Promise<RoundReport> {
 		if (this.#latest !== undefined && wanted(this.#latest)) return this.#latest;
@@ -87,7 +87,7 @@ export class Rounds {
 		}
 	}
 
-	/** A round number at or after `round`. */
+	/** Waits until the job has reached `round`. */
 	reached(round: number): Promise<RoundReport> {
 		return this.next(`round ${round}`, (view) => view.round >= round);
 	}
@@ -102,7 +102,7 @@ export class Rounds {
 		if (reports.has(daemon)) return;
 		const other = [...reports.values()][0];
 		reports.set(daemon, report);
-		// Without a coordinator each node has a cohort of its own.
+		// Without a coordinator, each node has its own cohort.
 		if (other?.coordinator !== undefined && other.survivors.join() !== report.survivors.join()) {
 			this.disagreements.push(report.round);
 		}

@@ -11,14 +11,16 @@ import { slowly } from "./pacing.ts";
 import type { Reporter } from "./reporter.ts";
 import type { Rounds } from "./rounds.ts";
 
-/** Rounds that a killed node misses before it is started again. */
+/** The number of rounds that a killed node misses before it is restarted. */
 const ROUNDS_AWAY = 2;
-/** It comes back after this long even when no round was agreed meanwhile: they may be waiting for it. */
+/**
+ * A node is restarted after this long even if no round has finished, because the job may be waiting for it.
+ */
 const LONGEST_AWAY_MS = 15_000;
-/** How long a node stays down when the rounds cannot do without it. */
+/** The downtime of a node that the job cannot continue without. */
 const BRIEFLY_AWAY_MS = 3000;
 const CATCH_UP_TIMEOUT_MS = 60_000;
-/** Fewer rounds leave no room for two kills and two returns. */
+/** The scripted scenario needs this many rounds for two kills and two restarts. */
 export const MIN_ROUNDS_FOR_SCRIPT = 20;
 const MIN_ROUNDS_FOR_DROP = 5;
 const PHASE_TIMEOUT_MS = 60_000;
@@ -28,26 +30,26 @@ export interface Stage {
 	readonly rounds: Rounds;
 	readonly plannedRounds: number;
 	readonly phaseTimeoutMs: number;
-	/** Nodes that may be down while the rounds are certain to continue; none if below 1. */
+	/** The number of nodes that may be down without stalling the job. It can be negative. */
 	readonly mayBeDown: number;
 	readonly job: string;
-	/** The coordinator in office as the nodes last told. */
+	/** Returns the most recently reported coordinator. */
 	readonly coordinator: () => string | undefined;
-	/** Resolves when some node begins to collect updates in a round from `round` on, with its number. */
+	/** Resolves with the round number when any node starts collecting updates for `round` or a later round. */
 	readonly inputPhase: (round: number) => Promise<number>;
 	readonly reporter: Reporter;
 	readonly signal: AbortSignal;
 }
 
-/** What was shown, for the summary. */
+/** The failures and recoveries that occurred, for the summary. */
 export interface Incidents {
 	readonly killed: string[];
 	readonly returned: string[];
-	/** Coordinators that were killed, with who finished the round. */
+	/** The coordinators that were killed, and their successors. */
 	readonly takeovers: { readonly killed: string; readonly successor: string; readonly round: number }[];
 }
 
-/** Whether a job has too few rounds for anything to happen on the way; says so. */
+/** Whether the job has too few rounds for a scenario. If so, prints a notice. */
 function isTooShort({ plannedRounds, reporter }: Stage, leastRounds: number): boolean {
 	if (plannedRounds >= leastRounds) return false;
 	const text = `With fewer than ${leastRounds} rounds, no node is killed.`;
@@ -55,7 +57,10 @@ function isTooShort({ plannedRounds, reporter }: Stage, leastRounds: number): bo
 	return true;
 }
 
-/** A participant is killed and returns; then the coordinator. The next in line takes over if the job can spare a node. */
+/**
+ * Kills and restarts a participant, then the coordinator. The next in line takes over if the job can spare a
+ * node.
+ */
 export async function scriptedScenario(stage: Stage): Promise<Incidents> {
 	const incidents: Incidents = { killed: [], returned: [], takeovers: [] };
 	if (isTooShort(stage, MIN_ROUNDS_FOR_SCRIPT)) return incidents;
@@ -65,7 +70,7 @@ export async function scriptedScenario(stage: Stage): Promise<Incidents> {
 	await keepAway(stage, incidents, participant, "participant");
 	const latest = await bringBack(stage, incidents, [participant]);
 
-	// A job that samples its participants may not have asked the returned one until its end.
+	// A job that samples participants may not select the restarted node until its last rounds.
 	if (latest.round + ROUNDS_AWAY >= plannedRounds) {
 		const text = "Too few rounds are left to kill the coordinator.";
 		stage.reporter.say("scenario.shortened", text, { round: latest.round }, "faint");
@@ -77,7 +82,7 @@ export async function scriptedScenario(stage: Stage): Promise<Incidents> {
 	return incidents;
 }
 
-/** Without a coordinator: a node is killed and returns. */
+/** Kills and restarts one node of a job that has no coordinator. */
 export async function leaderlessScenario(stage: Stage): Promise<Incidents> {
 	const incidents: Incidents = { killed: [], returned: [], takeovers: [] };
 	if (isTooShort(stage, MIN_ROUNDS_FOR_SCRIPT)) return incidents;
@@ -89,7 +94,7 @@ export async function leaderlessScenario(stage: Stage): Promise<Incidents> {
 	return incidents;
 }
 
-/** A share of the participants is killed while one round collects their updates; they return together. */
+/** Kills a fraction of the participants while a round collects updates, then restarts them together. */
 export async function dropScenario(stage: Stage, share: number): Promise<Incidents> {
 	const incidents: Incidents = { killed: [], returned: [], takeovers: [] };
 	if (isTooShort(stage, MIN_ROUNDS_FOR_DROP)) return incidents;
@@ -120,7 +125,7 @@ export async function dropScenario(stage: Stage, share: number): Promise<Inciden
 	return incidents;
 }
 
-/** Kills a node, and waits for the rounds that it is to miss. */
+/** Kills a node, and waits for the rounds that it should miss. */
 async function keepAway(
 	stage: Stage,
 	incidents: Incidents,
@@ -159,11 +164,14 @@ async function keepAway(
 	await awhile(stage, before + ROUNDS_AWAY);
 }
 
-/** Until they are among a round's survivors; the job may end before that, and they hold its model all the same. */
+/**
+ * Restarts nodes and waits until they are among a round's survivors. If the job ends first, they still
+ * receive its model.
+ */
 function bringBack(stage: Stage, incidents: Incidents, daemons: readonly Daemon[]): Promise<RoundReport> {
 	const { rounds, plannedRounds, reporter } = stage;
 	const names = daemons.map(({ name }) => name).join(" and ");
-	// The latest round may be from before the kill, and then says nothing about their return.
+	// The latest round may predate the kill, so it does not show that they have returned.
 	const before = rounds.latest?.round ?? 0;
 	reporter.say("rounds.slowed", `   the testnet slows the rounds so that ${names} can rejoin`, {}, "faint");
 	return slowly(stage, async () => {
@@ -188,7 +196,7 @@ async function briefly({ daemons, reporter, signal }: Stage, down: number): Prom
 	await sleep(BRIEFLY_AWAY_MS, undefined, { signal });
 }
 
-/** Until a round is agreed, or long enough that it will not be without those who are away. */
+/** Waits for a round, or gives up when the job appears to need the nodes that are down. */
 async function awhile({ rounds, signal }: Stage, round: number): Promise<void> {
 	const agreed = rounds.reached(round).then(() => undefined);
 	agreed.catch(() => undefined);
@@ -225,7 +233,7 @@ async function comeBack(
 	);
 }
 
-/** The newest word on who coordinates, or who did in the round given. */
+/** Returns the most recently announced coordinator, or else the given round's. */
 function coordinatorOf({ coordinator }: Stage, round: RoundReport): string {
 	return coordinator() ?? round.coordinator ?? "";
 }
@@ -236,7 +244,7 @@ function daemonOf({ daemons }: Stage, peer: string): Daemon {
 	throw new AlthingError("testnet.unknown_peer", `${peer} is not one of the testnet's organizations.`);
 }
 
-/** Not the first node either: its files are those that a reader looks at first. */
+/** Picks the last eligible node, because users tend to inspect the first node's files. */
 function survivorOtherThan({ daemons, rounds }: Stage, coordinator: string): Daemon {
 	const survivors = rounds.latest?.survivors ?? [];
 	const candidates = daemons.filter(({ peer }) => peer !== coordinator && survivors.includes(peer));

@@ -18,19 +18,21 @@ import type { JobTraits } from "../src/jobs/traits.ts";
 import type { RobustnessChoice } from "../src/techniques/training/robustness/robustnessChoice.ts";
 import { MAX_NODES, MIN_NODES } from "./options.ts";
 
-/** What the charter has to allow. */
+/** The properties of a job that the charter must allow. */
 export interface FoundedFor {
 	readonly traits: Pick<JobTraits, "promise" | "cohortSize">;
 	readonly spec?: { readonly aggregation: { readonly minimumSurvivors?: number | undefined } };
 	readonly training?: { readonly name?: string; readonly robustness?: RobustnessChoice | undefined };
-	/** Corrupt members that the charter assumes, where the job does not withstand the default share. */
+	/**
+	 * The number of corrupt members that the charter assumes, if the job cannot tolerate the default fraction.
+	 */
 	readonly corruption?: number | undefined;
 }
 
 /**
- * Charter rules for a federation of this size. The survivor fraction leaves room for one absent member (of each
- * cohort, if the job has cohorts) or for those that the job's robustness leaves out. Cohorts as small as the
- * testnet's withstand one corrupt member.
+ * Returns the charter rules for a federation of this size. The survivor fraction allows for one absent member
+ * per cohort, or for those that the job's robustness rule excludes. The testnet's small cohorts tolerate one
+ * corrupt member.
  */
 export function rulesFor(members: number, job: FoundedFor): Record<string, unknown> {
 	const { promise, cohortSize } = job.traits;
@@ -50,7 +52,7 @@ export function rulesFor(members: number, job: FoundedFor): Record<string, unkno
 	};
 }
 
-/** Most participants that the job's robustness rule leaves out of a round. */
+/** Returns the maximum number of participants that the job's robustness rule excludes from a round. */
 function leftOutBy(robustness: RobustnessChoice | undefined): number {
 	return robustness?.mode === "reputation" ? robustness.attackers : 0;
 }
@@ -62,8 +64,9 @@ function charterFor(members: number, job: FoundedFor): Charter {
 }
 
 /**
- * Applies the checks that a node applies to a submitted job. A job that samples few participants may not withstand the
- * default share of corrupt members in a large federation; the charter then assumes as many as the job withstands.
+ * Runs the checks that a node applies to a submitted job. A job that samples few participants may not
+ * tolerate the default fraction of corrupt members in a large federation. The charter then assumes as many as
+ * the job tolerates.
  * @returns `corruption` only in that case
  * @throws AlthingError `usage.invalid` with the reason and the sizes that work
  */
@@ -84,7 +87,7 @@ export function requireSize(
 	);
 }
 
-/** The numbers of nodes at which the testnet runs the job, ascending. */
+/** Returns the federation sizes that support the job, in ascending order. */
 export function allowedSizes(spec: ResolvedSpecification, job: FoundedFor): number[] {
 	const sizes = Array.from({ length: MAX_NODES - MIN_NODES + 1 }, (_, i) => MIN_NODES + i);
 	return sizes.filter((members) => !(fitted(spec, job, members) instanceof AlthingError));
@@ -123,12 +126,12 @@ function ranges(sizes: readonly number[]): string {
 }
 
 /**
- * How many nodes may be down, whichever they are, while the rounds of a training job are certain to continue.
+ * Returns how many nodes may be down, in the worst case, without stalling a training job.
  * @param members a size that the job allows
  */
 export function mayBeDown(spec: ResolvedSpecification, job: FoundedFor, members: number): number {
 	const { localMetrics, sums: schedule, buffer } = traitsOf(spec);
-	// A gossiping node needs one neighbour; a round under secret sharing waits for everybody.
+	// Gossip needs one neighbor, whereas a round under MPC needs every party.
 	if (localMetrics) return members > 2 ? 1 : 0;
 	if (schedule === "none") return 0;
 	const charter = charterFor(members, job);

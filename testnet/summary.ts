@@ -31,9 +31,12 @@ export interface Outcome {
 		readonly rounds: number;
 	}[];
 	readonly parameters: number;
-	/** On records that no site had; a trainer's on those that the sites held out. */
+	/** The quality on the global test set or, for a custom trainer, on the organizations' test sets. */
 	readonly privateModel: Partial<Quality> & Pick<ShownMetrics, "accuracyInterval">;
-	/** The same kind of model on everybody's records in one place, without privacy, on the same records. */
+	/**
+	 * The baseline: the same model trained on the pooled records without privacy, and evaluated on the same
+	 * test set.
+	 */
 	readonly pooledModel?: Quality;
 	readonly budgets: readonly {
 		readonly organization: string;
@@ -41,10 +44,13 @@ export interface Outcome {
 		readonly epsilonLeft: number;
 		readonly epsilon: number;
 		readonly delta: number;
-		/** Jobs with exact results, which no epsilon counts. */
+		/** The number of jobs with exact results, which epsilon does not cover. */
 		readonly exactResults: number;
 	}[];
-	/** Means over the rounds that needed one attempt and were not slowed; bytes and CPU are of one participant. */
+	/**
+	 * Means over the rounds that needed one attempt and were not slowed. Bytes and CPU time are per
+	 * participant.
+	 */
 	readonly perRound: {
 		readonly bytesSent: number;
 		readonly bytesReceived: number;
@@ -55,10 +61,13 @@ export interface Outcome {
 	};
 	readonly secondsToFirstRound: number;
 	readonly incidents: Incidents;
-	/** Without a common model, or with personal ones: accuracy of each node's own, on records that no site had, and how far they are apart. */
+	/**
+	 * For gossip or personalization: the accuracy of each node's model on the global test set, and how much the
+	 * models differ.
+	 */
 	readonly ownModels?: {
 		readonly accuracies: readonly number[];
-		/** Largest distance of two nodes' parameters, over the largest norm. */
+		/** The largest distance between two nodes' parameters, divided by the largest norm. */
 		readonly relativeDistance: number;
 	};
 }
@@ -69,15 +78,15 @@ export async function concluded(facts: {
 	readonly dataset: string;
 	readonly plannedRounds: number;
 	readonly rounds: Rounds;
-	/** Absent for a trainer, whose model no node can compute. */
+	/** Absent for a custom trainer, whose model the nodes cannot run. */
 	readonly slices?: DataSlices | undefined;
 	readonly secondsToFirstRound: number;
 	readonly incidents: Incidents;
-	/** False for gossip, where nodes end with models of their own. */
+	/** False for gossip, where each node ends with its own model. */
 	readonly hasGlobalModel: boolean;
-	/** Whether the job makes a model of each organization's own beside the common one. */
+	/** Whether each organization trains a personalized model in addition to the global model. */
 	readonly isPersonal: boolean;
-	/** The job, where its model is one for tables. */
+	/** The job, if it trains a tree model. */
 	readonly trees?: TreeJob | undefined;
 }): Promise<Outcome> {
 	const { daemons, job, dataset, plannedRounds, rounds, slices, secondsToFirstRound, incidents } = facts;
@@ -108,7 +117,7 @@ export async function concluded(facts: {
 	const budgets = await Promise.all(
 		running.map(async ({ name, client }) => {
 			const { budgets: shown } = await client.call("budget.show", { dataset });
-			// Left out where no finite figure is proven, which is more than any budget.
+			// The node omits epsilon if it has no finite bound, which exceeds any budget.
 			const {
 				epsilonSpent = Number.POSITIVE_INFINITY,
 				epsilonRemaining,
@@ -144,7 +153,7 @@ export async function concluded(facts: {
 
 type JudgedModels = Pick<Outcome, "parameters" | "privateModel" | "pooledModel" | "ownModels">;
 
-/** As the organizations found it on the records that they hold out. */
+/** Returns the metrics that the organizations measured on their own test sets. */
 async function reportedQuality({ client }: Daemon, job: string): Promise<JudgedModels> {
 	const {
 		parameterCount,
@@ -207,7 +216,7 @@ async function downloadedModel({ client }: Daemon, job: string, personal: boolea
 	return importSafetensors(await client.download(files[0]!.path));
 }
 
-/** A personal model is finished after the job's last round, beside everything else. */
+/** Waits for the personalized model, which is finished in the background after the last round. */
 async function untilPersonal(client: Daemon["client"], job: string): Promise<void> {
 	const probe = async () => {
 		const { round, personal } = await client.call("model.show", { job });
@@ -220,7 +229,7 @@ async function untilPersonal(client: Daemon["client"], job: string): Promise<voi
 const PERSONAL_TIMEOUT_MS = 60_000;
 
 function averageCosts(rounds: Rounds) {
-	// The first round carries what happened before it, and repeated ones more than one round's work.
+	// Skip the first round, which includes setup costs, and retried rounds, which include extra work.
 	const costs = rounds.agreed
 		.filter((round) => round > 1 && [...rounds.reports(round).values()][0]?.attempt === 0)
 		.filter((round) => !rounds.slowed.has(round))
@@ -238,7 +247,7 @@ function averageCosts(rounds: Rounds) {
 
 const percent = (share: number) => `${(100 * share).toFixed(1)} %`;
 
-/** A script that says nothing of right answers has none. */
+/** Falls back to the loss if the script reports no accuracy. */
 function ownQuality({ accuracy = 0, accuracyInterval, loss }: Outcome["privateModel"]): string {
 	if (accuracyInterval && accuracy > 0)
 		return `accuracy      ${accuracyText({ accuracy, accuracyInterval })}`;
@@ -246,7 +255,7 @@ function ownQuality({ accuracy = 0, accuracyInterval, loss }: Outcome["privateMo
 	return accuracy === 0 ? `loss          ${lost}` : `accuracy      ${percent(accuracy)}, loss ${lost}`;
 }
 
-/** Says the outcome: the summary object that ends the JSON, or a short text. */
+/** Prints the outcome as a short text, or as the final JSON object. */
 export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter): void {
 	const { problems, models, privateModel, pooledModel, budgets, perRound } = outcome;
 	const { ownModels } = outcome;

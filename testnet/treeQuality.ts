@@ -14,10 +14,10 @@ import type { Daemon } from "./daemon.ts";
 import type { DataSlices } from "./dataSlices.ts";
 import { LOSS_BOUND, type Quality } from "./pooledBaseline.ts";
 
-/** What a call has room for. */
+/** The number of cells that fit in one RPC call. */
 const CELLS_A_CALL = 30_000;
 
-/** The private model is asked as a user would ask it. */
+/** Queries the private model through `model.predict`, as a user would. */
 export async function treeQuality(
 	{ client }: Daemon,
 	job: string,
@@ -52,7 +52,7 @@ export async function treeQuality(
 	};
 }
 
-/** @param probabilities by record, of each class */
+/** @param probabilities each record's class probabilities */
 function judged(probabilities: readonly (readonly number[])[], { labels, rows }: Dataset): Quality {
 	const right = probabilities.filter((all, row) => all.indexOf(Math.max(...all)) === labels[row]);
 	const losses = probabilities.map((all, row) => Math.min(LOSS_BOUND, -Math.log(all[labels[row]!]!)));

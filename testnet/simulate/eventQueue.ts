@@ -24,12 +24,12 @@ export class EventQueue {
 		queue[at] = event;
 	}
 
-	/** The next event, left in; undefined when there is none. */
+	/** Returns the next event without removing it. */
 	peek(): Event | undefined {
 		return this.#queue[0];
 	}
 
-	/** Takes the next event out; undefined when there is none. */
+	/** Removes and returns the next event. */
 	pop(): Event | undefined {
 		const queue = this.#queue;
 		const top = queue[0];

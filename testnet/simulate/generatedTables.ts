@@ -8,7 +8,7 @@ import { seededRandomForTests } from "./seededRandom.ts";
 
 export interface DescribedTable {
 	readonly description: DatasetSchema;
-	/** In codes, as `prepare` takes them. */
+	/** The raw records, with categories as codes, as `prepare` expects. */
 	readonly records: Dataset;
 }
 
@@ -41,7 +41,10 @@ const PATIENTS: DatasetSchema["features"] = {
 	],
 };
 
-/** Risk has a U in pressure, rises where lactate is measured and high, and has the pairs age x smokes, pulse x ward. */
+/**
+ * Risk is U-shaped in pressure, rises with measured lactate, and has the interactions age x smokes and pulse
+ * x ward.
+ */
 function patient({ uniform, normal }: Chance): { codes: number[]; risk: number } {
 	const [age, pressure, pulse] = [Math.round(18 + 75 * uniform()), normal(), normal()];
 	const lactate = uniform() < 0.3 ? Number.NaN : Math.exp(0.5 + 0.6 * normal());
@@ -91,7 +94,7 @@ const GENERATORS = {
 			return [...codes, 15 + risk + chance.normal()];
 		},
 	},
-	/** A ratio, a rule of two columns and one of three; four columns mean nothing. */
+	/** Risk depends on a ratio, a two-column rule and a three-column rule. Four columns are pure noise. */
 	loans: {
 		description: {
 			name: "loans",
@@ -140,7 +143,10 @@ export function generatedTable(name: keyof typeof GENERATORS, rows: number, seed
 	return { description, records };
 }
 
-/** @returns each site's records as a model takes them, a fifth held out; and both parts of all sites, in codes */
+/**
+ * Splits a table among organizations at random, with a fifth of the records as test sets.
+ * @returns each organization's normalized records, and the pooled raw records
+ */
 export function dealt(
 	{ description, records }: DescribedTable,
 	count: number,
@@ -172,7 +178,10 @@ export function dealt(
 	};
 }
 
-/** Share of the records whose class the model finds. @param records in codes */
+/**
+ * Returns the fraction of records that the model classifies correctly.
+ * @param records raw records, with categories as codes
+ */
 export function accuracyOf(model: TreeModel, { features, labels, rows }: Dataset): number {
 	const outputs = model.intercept.length;
 	const probabilities = predict(model, features);

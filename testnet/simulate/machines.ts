@@ -20,7 +20,7 @@ import { seededRandomForTests } from "./seededRandom.ts";
 
 export interface SimulationOptions<Message, Task, Result> {
 	readonly seed: number;
-	/** Latency of a message is uniform between these. Default 5 to 40 ms. */
+	/** The range of the uniformly distributed message latency. Defaults to 5 to 40 ms. */
 	readonly latencyMs?: readonly [number, number];
 	/** Chance that a message is lost, 0 to 1. Default 0. */
 	readonly lossProbability?: number;
@@ -32,7 +32,7 @@ export interface SimulationOptions<Message, Task, Result> {
 	readonly taskMs?: (task: Task) => number;
 }
 
-/** A message on its way; hooks may change, drop, delay or multiply it. */
+/** A message in transit. Hooks may change, drop, delay or duplicate it. */
 export interface Envelope<Message> {
 	readonly from: PeerId;
 	readonly to: PeerId;
@@ -40,7 +40,7 @@ export interface Envelope<Message> {
 	readonly blob?: Uint8Array | undefined;
 }
 
-/** Returns what travels instead; `undefined` leaves the message as it is, `[]` drops it. */
+/** Returns the messages to send instead. `undefined` keeps the original, and `[]` drops it. */
 export type Interceptor<Message> = (
 	envelope: Envelope<Message>,
 	nowMs: number,
@@ -48,7 +48,7 @@ export type Interceptor<Message> = (
 
 interface Node<Message, Task, Result, Output> {
 	machine: Machine<Message, Task, Result, Output> | undefined;
-	/** Rises with each crash: what was under way for an earlier life is dropped. */
+	/** Incremented on each crash, so that messages and tasks from before the crash are dropped. */
 	life: number;
 	readonly durable: Uint8Array[];
 	readonly outputs: Output[];
@@ -95,7 +95,7 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		});
 	}
 
-	/** Stops a node at once: its memory, timers and running work are lost, durable records stay. */
+	/** Crashes a node. Its memory, timers and running tasks are lost, but its durable records remain. */
 	crash(peer: PeerId): void {
 		const node = this.#node(peer);
 		node.machine = undefined;
@@ -115,7 +115,7 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		return this.#nodes.get(peer)?.machine !== undefined;
 	}
 
-	/** Cuts every link between different groups; peers in no group are cut from all. */
+	/** Cuts every link between different groups. Peers in no group are isolated. */
 	partition(groups: readonly (readonly PeerId[])[]): void {
 		this.#groups = groups;
 	}
@@ -124,7 +124,7 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		this.#groups = undefined;
 	}
 
-	/** Adds a hook over every message sent, in the order added. */
+	/** Adds a hook that sees every sent message. Hooks run in the order in which they were added. */
 	intercept(interceptor: Interceptor<Message>): void {
 		this.#interceptors.push(interceptor);
 	}
@@ -149,7 +149,7 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		this.#queue.push(atMs, action);
 	}
 
-	/** Sends a message as if `from` had sent it, through no hook. */
+	/** Sends a message on behalf of `from`, bypassing the hooks. */
 	inject(envelope: Envelope<Message>): void {
 		this.#transmit(envelope);
 	}
@@ -165,7 +165,9 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		}
 	}
 
-	/** Carries out effects of a step made outside (an owner's call): persist, send, timers, work, in this order. */
+	/**
+	 * Performs the effects of a step that the caller ran itself, in this order: persist, send, timers, tasks.
+	 */
 	perform(peer: PeerId, effects: Effects<Message, Task, Output>): void {
 		const node = this.#node(peer);
 		node.durable.push(...(effects.persist ?? []));
@@ -192,8 +194,8 @@ export class MachineSimulation<Message, Task, Result, Output> {
 	}
 
 	/**
-	 * Runs until `until` holds, nothing is left to happen, or the virtual time is over.
-	 * @throws Error after `maxEvents` events (default 500,000): something never comes to rest
+	 * Runs until `until` returns true, the queue is empty, or virtual time reaches `untilMs`.
+	 * @throws Error after `maxEvents` events (default 500,000), which indicates a livelock
 	 */
 	run(limits: {
 		readonly untilMs: number;

@@ -1,7 +1,7 @@
 /**
- * The network port in memory, for tests and simulations: seeded latency, loss and
- * partitions, in virtual or real time. Held to the same contract suite as libp2p
- * (`test/node/network/contract.ts`). It encrypts nothing and must not carry real data.
+ * An in-memory network for tests and simulations, with seeded latency, loss and partitions in virtual or real
+ * time. It passes the same contract tests as libp2p (`test/node/network/contract.ts`). It encrypts nothing
+ * and must not carry real data.
  *
  * ```ts
  * const clock = new VirtualClock();
@@ -22,10 +22,10 @@ import {
 	type RequestHandler,
 } from "../../node/network/port.ts";
 
-/** The time a simulation runs in. */
+/** A simulation's source of time. */
 export interface SimulationClock {
 	nowMs(): number;
-	/** Calls back after `delayMs`; returns a cancellation. */
+	/** Calls back after `delayMs`. Returns a function that cancels the timer. */
 	after(delayMs: number, callback: () => void): () => void;
 }
 
@@ -44,7 +44,10 @@ interface Due {
 	callback: (() => void) | undefined;
 }
 
-/** Time that stands still until it is advanced; callbacks due at one moment run in the order they were set. */
+/**
+ * A clock that advances only on request. Simultaneous callbacks run in the order in which they were
+ * scheduled.
+ */
 export class VirtualClock implements SimulationClock {
 	#nowMs = 0;
 	#order = 0;
@@ -146,18 +149,18 @@ export interface WorldOptions {
 	readonly seed: number;
 	/** One-way latency in ms, drawn uniformly from the interval. */
 	readonly latencyMs?: readonly [number, number];
-	/** Bytes per second of every link; payloads add their length over it. */
+	/** The bandwidth of every link. A packet's transfer time is added to its latency. */
 	readonly bytesPerSecond?: number;
 	/**
-	 * Probability that a message or request is lost with its link's answer: the sender gets
-	 * `network.unreachable`, as after a broken connection.
+	 * The probability that a packet or its reply is lost. The sender gets `network.unreachable`, as it would
+	 * after a broken connection.
 	 */
 	readonly lossRate?: number;
 	readonly maxBlobBytes?: number;
 	readonly acknowledgeMs?: number;
 }
 
-/** All simulated nodes and what lies between them. */
+/** The simulated nodes and the links between them. */
 export class SimulatedWorld {
 	readonly clock: SimulationClock;
 	readonly maxBlobBytes: number;
@@ -179,7 +182,7 @@ export class SimulatedWorld {
 		this.#bytesPerSecond = options.bytesPerSecond ?? Number.POSITIVE_INFINITY;
 	}
 
-	/** Adds a node, or brings one back that had left. */
+	/** Adds a node, which may have left earlier. */
 	join(self: PeerId, membership: SimulatedMembership): SimulatedNetwork {
 		if (this.#nodes.has(self)) {
 			throw new AlthingError("network.already_joined", `${self} is already in the simulated world.`);
@@ -195,7 +198,7 @@ export class SimulatedWorld {
 		this.changed();
 	}
 
-	/** Only nodes of one group reach each other; peers in no group form one more. */
+	/** Partitions the network into groups. Peers that are not listed form one more group. */
 	partition(...groups: readonly (readonly PeerId[])[]): void {
 		this.#side.clear();
 		groups.forEach((group, index) => {
@@ -208,7 +211,7 @@ export class SimulatedWorld {
 		this.partition();
 	}
 
-	/** Tells every node whom it can reach now; call it after a change of memberships. */
+	/** Makes every node recheck its connections. Call this after a membership change. */
 	changed(): void {
 		for (const node of this.#nodes.values()) node.recheck();
 	}
@@ -217,7 +220,7 @@ export class SimulatedWorld {
 		return this.#nodes.values();
 	}
 
-	/** The node at the other end, when there is a way to it. */
+	/** Returns the destination node if it is reachable. */
 	reach(from: PeerId, to: PeerId): SimulatedNetwork | undefined {
 		if (!this.#nodes.has(from) || from === to) return undefined;
 		if ((this.#side.get(from) ?? 0) !== (this.#side.get(to) ?? 0)) return undefined;
@@ -249,9 +252,9 @@ export class SimulatedNetwork implements Network {
 	readonly #observers = new Set<(peer: PeerId, connected: boolean) => void>();
 	readonly #connected = new Set<PeerId>();
 	readonly #counters = new Map<PeerId, Counters>();
-	/** Packets under way by peer and channel, in the order of sending: none overtakes another. */
+	/** Packets in transit, in one FIFO queue per peer and channel. */
 	readonly #lanes = new Map<string, { arrive: (() => void) | undefined }[]>();
-	/** How to give up what waits for an answer of each peer. */
+	/** Callbacks that fail the pending requests to each peer. */
 	readonly #pending = new Map<PeerId, Set<() => void>>();
 
 	constructor(world: SimulatedWorld, self: PeerId, membership: SimulatedMembership) {
@@ -260,7 +263,7 @@ export class SimulatedNetwork implements Network {
 		this.#membership = membership;
 	}
 
-	/** Ends the node as a crash would: what is under way to it or from it is lost. */
+	/** Simulates a crash. Packets in transit to or from this node are lost. */
 	stop(): void {
 		this.#world.leave(this.self);
 		this.recheck();
@@ -360,7 +363,7 @@ export class SimulatedNetwork implements Network {
 		return () => this.#observers.delete(handler);
 	}
 
-	/** Compares who can be reached with who could, and tells the observers. */
+	/** Recomputes the reachable peers, and notifies observers of changes. */
 	recheck(): void {
 		const reachable = new Set<PeerId>();
 		for (const node of this.#world.nodes()) {
@@ -398,7 +401,7 @@ export class SimulatedNetwork implements Network {
 		});
 	}
 
-	/** Takes a packet to `to` and its answer back, each after its delay; either may be lost on the way. */
+	/** Delivers a packet and returns its reply. Each is delayed and may be lost. */
 	#carry<T>(
 		to: PeerId,
 		lane: string,
@@ -474,7 +477,7 @@ export class SimulatedNetwork implements Network {
 		if (this.#membership.classify(from) !== "member") return refuse("only members may send messages.");
 		const handler = this.#handlers.channel(channel);
 		if (handler === undefined) return refuse(`nothing listens on channel "${channel}".`);
-		// As over libp2p, a failing handler is its node's own affair.
+		// As with libp2p, a handler's failure is not reported to the sender.
 		try {
 			const running = handler(from, channel, packet);
 			if (running !== undefined) running.catch(() => {});
@@ -534,7 +537,7 @@ export class SimulatedNetwork implements Network {
 	}
 }
 
-/** Receivers get bytes of their own, as over a wire: a shared buffer would hide mistakes. */
+/** Gives the receiver its own copy, as a real network would. A shared buffer could hide bugs. */
 function copy(packet: Packet): Packet {
 	return {
 		body: packet.body.slice(),

@@ -16,7 +16,7 @@ import { dealtByLabel, type RecordFile, valueCounts } from "../dataSlices.ts";
 
 type Label = DatasetSchema["label"];
 
-/** For records without classes, such as texts for a language model. */
+/** A placeholder label for records without classes, such as texts for a language model. */
 const UNLABELLED: Label = { kind: "number", column: "none", bounds: [0, 1] };
 
 export interface OwnRecords {
@@ -25,15 +25,17 @@ export interface OwnRecords {
 }
 
 interface Wanted {
-	/** With the user's code: what lies below it keeps its place, as in `data/patients.csv`. */
+	/** The folder with the user's code. Paths inside it, such as `data/patients.csv`, are preserved. */
 	readonly folder: string;
-	/** Column with the label; the likeliest one by default. */
+	/** The label column. By default, it is guessed. */
 	readonly column?: string | undefined;
 }
 
 /**
- * @param path a table as text, or a folder with a file for each record, maybe in a folder for each class
- * @throws AlthingError `data.*` of a file that is no table of text, `usage.invalid`
+ * Partitions the user's records among the organizations.
+ * @param path a delimited text file, or a folder with one file per record and optionally one subfolder per
+ *   class
+ * @throws AlthingError `data.*` if the file is not a text table, or `usage.invalid`
  */
 export async function dealOwnRecords(path: string, sites: number, wanted: Wanted): Promise<OwnRecords> {
 	return (await stat(path)).isDirectory()
@@ -60,7 +62,8 @@ async function dealFolder(path: string, sites: number, { folder }: Wanted): Prom
 				rows: own.length,
 				summary: isClassed ? valueCounts(own.map(classOf)) : `${own.length} files`,
 				write: async (home) => {
-					// A class that an organization has nothing of has a folder all the same: classes are numbered by them.
+					// Create every class's folder, even if it stays empty, because the folders determine the class
+					// numbers.
 					for (const name of new Set(files.map(dirname))) await mkdir(join(home, name), { recursive: true });
 					for (const file of own) await symlink(resolve(path, file), join(home, file));
 				},
@@ -109,7 +112,9 @@ async function dealTable(path: string, sites: number, { folder, column }: Wanted
 	};
 }
 
-/** Where the records lie in an organization's folder: as beside the code. */
+/**
+ * Returns the records' path within an organization's folder, which mirrors their path relative to the code.
+ */
 function placeOf(path: string, folder: string): string {
 	const below = relative(folder, path);
 	return below === "" || below.startsWith("..") || isAbsolute(below) ? basename(path) : below;
@@ -133,7 +138,7 @@ function labelOf(
 	return UNLABELLED;
 }
 
-/** One letter for each byte, but for UTF-16: what is written again is what was read. */
+/** Decodes as Latin-1, except for UTF-16, so that the text encodes back to the same bytes. */
 function textOf(bytes: Buffer, { encoding }: TextFormat): string {
 	if (encoding === "utf-16be") return Buffer.from(bytes).swap16().toString("utf16le");
 	return bytes.toString(encoding === "utf-16le" ? "utf16le" : "latin1");
@@ -151,7 +156,7 @@ function decoded(cell: string, { encoding }: TextFormat): string {
 	return text.trim();
 }
 
-/** With their line ends, which may also stand inside of quoted cells. */
+/** Splits text into rows and keeps their line endings. Quoted cells may contain line breaks. */
 function rawRows(text: string, { separator }: TextFormat): string[] {
 	const rows: string[] = [];
 	let start = 0;
@@ -174,7 +179,7 @@ function rawRows(text: string, { separator }: TextFormat): string[] {
 	return rows;
 }
 
-/** The last row of a file may have no end. */
+/** Adds the line ending that a file's last row may lack. */
 function ended(row: string): string {
 	return /[\r\n]$/.test(row) ? row : `${row}\n`;
 }

@@ -16,14 +16,14 @@ import { Script } from "./script.ts";
 import { readTrainerFolder, type TrainerFolder } from "./trainerFolder.ts";
 import { trainerJob } from "./trainerJob.ts";
 
-/** In each organization's folder: where its script runs, beside its records. */
+/** The subfolder of each organization that holds its records and in which its script runs. */
 const WORK_FOLDER = "work";
 const APPROVAL_TIMEOUT_MS = 60_000;
 
 export class OwnTrainer {
 	readonly #folder: TrainerFolder;
 	readonly job: TestnetJob & { readonly training: JobSpec };
-	/** Of each organization. */
+	/** One file per organization. */
 	readonly records: readonly RecordFile[];
 	#scripts: readonly Script[] = [];
 
@@ -53,9 +53,9 @@ export class OwnTrainer {
 	}
 
 	/**
-	 * Adds the trainer at every node, starts the script beside it, and registers its records.
-	 * @returns the job with its model, ready to be submitted
-	 * @throws AlthingError `testnet.*` where the organizations' processes have not the same model or not their own records
+	 * Adds the trainer to every node, starts its script, and registers its records.
+	 * @returns the job with its model, ready to submit
+	 * @throws AlthingError `testnet.*` if the scripts have different models or read more than their own records
 	 */
 	async attach(daemons: readonly Daemon[], reporter: Reporter, stopping: AbortController): Promise<JobSpec> {
 		const { name, path, command } = this.#folder;
@@ -93,7 +93,9 @@ export class OwnTrainer {
 		return checkJobSpec({ ...this.job.training, model });
 	}
 
-	/** Without noise a trainer's job waits for people at each organization, who are not here. */
+	/**
+	 * Approves the job on every node, because a custom trainer's job without noise requires manual approval.
+	 */
 	async approve(daemons: readonly Daemon[], job: string, signal: AbortSignal): Promise<void> {
 		if (this.job.training.privacy.mechanism !== "none") return;
 		const approved = async ({ client }: Daemon) => {
@@ -115,7 +117,7 @@ export class OwnTrainer {
 		);
 	}
 
-	/** Says what each script made of its model, when the job is over. */
+	/** Waits for the scripts to end after the job, and prints each one's last line of output. */
 	async conclude(daemons: readonly Daemon[], reporter: Reporter, signal: AbortSignal): Promise<void> {
 		const last = await Promise.all(this.#scripts.map((script) => script.untilEnded(signal)));
 		for (const [index, line] of last.entries()) {
@@ -132,7 +134,7 @@ export class OwnTrainer {
 		for (const script of this.#scripts) script.killNow();
 	}
 
-	/** Before any budget is spent. */
+	/** Checks the trainer's clipping before any budget is spent. */
 	async #check({ client }: Daemon, reporter: Reporter): Promise<void> {
 		const { privacy } = this.job.training;
 		if (privacy.mechanism === "none" || privacy.unit === "client") return;
@@ -145,7 +147,10 @@ export class OwnTrainer {
 		);
 	}
 
-	/** A script that names its file in full reads everybody's. */
+	/**
+	 * Detects a script that opens the original file by its absolute path and so reads every organization's
+	 * records.
+	 */
 	#requireOwnRecords(daemons: readonly Daemon[], views: readonly TrainerView[]): void {
 		for (const [index, { records = 0 }] of views.entries()) {
 			const { name, organization } = daemons[index]!;

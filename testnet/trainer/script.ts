@@ -12,18 +12,18 @@ import type { RpcClient } from "../../node/rpc/client.ts";
 import { until, within } from "../deadline.ts";
 import type { Organization } from "../organizations.ts";
 
-/** In a checkout and its build; elsewhere the package is installed. */
+/** The Python SDK in a clone or its build. Elsewhere, the SDK must be installed. */
 const PACKAGE = fileURLToPath(
 	new URL(`${import.meta.url.endsWith(".js") ? ".." : "../.."}/sdk/python/src`, import.meta.url),
 );
 const SHOWN_LINES = 20;
-/** Large models are loaded as often as there are organizations. */
+/** Generous, because every organization loads its own copy of a possibly large model. */
 const ATTACH_TIMEOUT_MS = 600_000;
-/** For whatever the script does with its model. */
+/** The time that a script gets to process the trained model. */
 const END_TIMEOUT_MS = 120_000;
 const KILL_AFTER_MS = 5000;
 
-/** Common mistakes in converted scripts, by what Python prints, and how to mend them. */
+/** Patterns in Python's output that indicate common mistakes, each with a fix. */
 const HINTS: readonly (readonly [said: RegExp, hint: string])[] = [
 	[
 		/No module named '?althing_node/,
@@ -46,7 +46,7 @@ const HINTS: readonly (readonly [said: RegExp, hint: string])[] = [
 interface ScriptSetting {
 	readonly organization: Organization;
 	readonly command: readonly string[];
-	/** Where it runs. */
+	/** The script's working directory. */
 	readonly folder: string;
 }
 
@@ -55,10 +55,10 @@ export class Script {
 	readonly #onFailure: (error: AlthingError) => void;
 	#child: ChildProcess | undefined;
 	#hasAttached = false;
-	/** Resolves when the process is gone, whoever ended it. */
+	/** Resolves when the process has exited for any reason. */
 	#gone: Promise<void> = Promise.resolve();
 
-	/** @param onFailure told when the process ends without a trained model */
+	/** @param onFailure called if the process exits without a trained model */
 	constructor(setting: ScriptSetting, onFailure: (error: AlthingError) => void) {
 		this.#setting = setting;
 		this.#onFailure = onFailure;
@@ -68,7 +68,7 @@ export class Script {
 		return join(this.#setting.organization.home, "trainer.log");
 	}
 
-	/** @param sharers processes that share this machine's cores */
+	/** @param sharers the number of processes that share this machine's cores */
 	start(sharers: number): void {
 		const { command, folder, organization } = this.#setting;
 		const [program = "", ...given] = command;
@@ -83,7 +83,7 @@ export class Script {
 				ALTHING_DATA_DIR: organization.dataDirectory,
 				PYTHONPATH: (existsSync(PACKAGE) ? [PACKAGE, ...others] : others).join(delimiter),
 				PYTHONUNBUFFERED: "1",
-				// The folder is the user's.
+				// Do not write to the user's folder.
 				PYTHONDONTWRITEBYTECODE: "1",
 			},
 			stdio: ["ignore", log, log],
@@ -92,7 +92,7 @@ export class Script {
 		this.#child = child;
 		this.#gone = new Promise((resolve) => {
 			const end = async (how: string | undefined) => {
-				// Killed on purpose, or ended with its model.
+				// A deliberate kill or a successful exit is not a failure.
 				if (this.#child === child && how !== undefined) this.#onFailure(await this.#failure(how));
 				this.#child = undefined;
 				resolve();
@@ -105,7 +105,7 @@ export class Script {
 		});
 	}
 
-	/** @returns what its node knows of it, once the process has attached there */
+	/** Waits until the process has attached to its node, and returns the trainer's status. */
 	async untilAttached(name: string, client: RpcClient, signal: AbortSignal): Promise<TrainerView> {
 		const attached = await until(
 			async () => {
@@ -122,7 +122,10 @@ export class Script {
 		return attached;
 	}
 
-	/** After the job, when it has its model. @returns the last line that it printed, if any */
+	/**
+	 * Waits for the script to exit after the job.
+	 * @returns the last line that it printed, if any
+	 */
 	async untilEnded(signal: AbortSignal): Promise<string | undefined> {
 		const what = `${this.#what} to end after its job`;
 		await within(this.#gone, { what, timeoutMs: END_TIMEOUT_MS, signal });
@@ -139,7 +142,7 @@ export class Script {
 		clearTimeout(killed);
 	}
 
-	/** For the launcher's own sudden end: no waiting. */
+	/** Kills the process without waiting, for when the launcher itself is exiting. */
 	killNow(): void {
 		this.#child?.kill("SIGKILL");
 	}

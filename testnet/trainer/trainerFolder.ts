@@ -4,30 +4,30 @@ import { basename, dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
 import { AlthingError } from "../../crypto/error.ts";
 
-/** Looked for in the folder, in this order. */
+/** The script names to look for, in order of preference. */
 const SCRIPTS = ["train.py", "main.py"];
 const INTERPRETERS = [".venv/bin/python", "venv/bin/python"];
 const JOB_FILES = ["job.yaml", "job.yml"];
 const TABLE = /\.(csv|tsv)(\.gz)?$/i;
 const NAME = /^[a-z0-9][a-z0-9-]{0,63}$/;
-/** As `althing.train("ward-cnn", ...)` has it, in Python and in R. */
+/** Matches the trainer's name in a Python or R call such as `althing.train("ward-cnn", ...)`. */
 const NAMED = /\b\w*(?:train|serve)\(\s*(?:name\s*=\s*)?(["'])([a-z0-9][a-z0-9-]*)\1/;
 
 export interface TrainerFolder {
 	readonly name: string;
 	readonly path: string;
-	/** Starts the process, in whatever folder. */
+	/** The command that starts the script, from any working directory. */
 	readonly command: readonly string[];
-	/** The job that it says, if it says one. */
+	/** The folder's job file, if it has one. */
 	readonly jobFile?: string;
-	/** The only table in it: the records, unless others are named. */
+	/** The folder's table, if it has exactly one. It is the default training data. */
 	readonly table?: string;
 }
 
 /**
  * @param given a folder, or the script in it
- * @param command that starts the process, in place of the folder's own script
- * @throws AlthingError `usage.invalid` with what is missing
+ * @param command a command to run instead of the folder's script
+ * @throws AlthingError `usage.invalid` if the folder or script is missing
  */
 export async function readTrainerFolder(given: string, command: readonly string[]): Promise<TrainerFolder> {
 	const found = await stat(given).catch(() => undefined);
@@ -56,7 +56,7 @@ export async function readTrainerFolder(given: string, command: readonly string[
 	};
 }
 
-/** As the job's file or the script says it; else after the folder. */
+/** Takes the trainer's name from the job file, the script or the folder, in that order. */
 async function nameOf(path: string, script?: string, jobFile?: string): Promise<string> {
 	const text = (file: string) => readFile(join(path, file), "utf8").catch(() => "");
 	const job: unknown = jobFile === undefined ? undefined : parse(await text(jobFile), { logLevel: "silent" });
@@ -79,7 +79,7 @@ async function interpreter(path: string): Promise<string> {
 	return "python3";
 }
 
-/** The process starts in its organization's folder: files are named in full. */
+/** Makes a file argument absolute, because the process starts in its organization's folder. */
 async function inPlace(word: string, folder: string): Promise<string> {
 	for (const path of [resolve(word), join(folder, word)])
 		if ((await stat(path).catch(() => undefined))?.isFile()) return path;

@@ -20,18 +20,21 @@ const PRIVACY = {
 	samplingRate: 0.25,
 };
 const PRIVATE_TRAINING = { algorithm: "fedsgd", rounds: 40 };
-/** These suit small networks as well as adapters of large ones, because clipping hides how large gradients were. */
+/**
+ * These defaults suit both small networks and adapters of large ones, because clipping normalizes the
+ * gradients' scale.
+ */
 const PRIVATE_STEPS = { optimizer: "adam", serverLearningRate: 0.02, momentum: 0.9 };
-/** The script's own loop over its records, once a round. */
+/** Each round runs the script's own training loop once. */
 const PLAIN_TRAINING = { algorithm: "fedavg", rounds: 20, localBatch: 32 };
 /** The processes of all organizations share this machine. */
 const CONTRIBUTION_TIMEOUT_MS = 600_000;
-/** Stands for what is known when a process has attached. */
+/** A placeholder for hashes that are known only after a process has attached. */
 const NO_HASH = "0".repeat(64);
 
 export interface TrainerJobRequest {
 	readonly trainer: string;
-	/** In all organizations together. */
+	/** The total number of records at all organizations. */
 	readonly records: number;
 	readonly description: DatasetSchema;
 	readonly file?: string | undefined;
@@ -39,7 +42,7 @@ export interface TrainerJobRequest {
 }
 
 /**
- * The job, but for hashes and layout of its model.
+ * Returns the job, with placeholders for its model's hashes and layout.
  * @throws AlthingError `job.invalid` naming the key and what is allowed
  */
 export async function trainerJob(request: TrainerJobRequest): Promise<TestnetJob & { training: JobSpec }> {
@@ -69,7 +72,9 @@ export async function trainerJob(request: TrainerJobRequest): Promise<TestnetJob
 	return { spec, training: spec, traits: traitsOf(resolveJobSpec(spec)) };
 }
 
-/** A file that names a mechanism gives all of its settings; any other changes the usual ones. */
+/**
+ * A job file that names a mechanism must give all of its settings. Otherwise its keys override the defaults.
+ */
 function privacyOf(given: Keys): Keys {
 	return given.mechanism === undefined ? { ...PRIVACY, ...given } : given;
 }
@@ -98,7 +103,7 @@ async function keysOf(file: string): Promise<Keys> {
 	}
 }
 
-/** @throws AlthingError `job.invalid` where something else than keys stands there */
+/** @throws AlthingError `job.invalid` if the value is not a mapping */
 function keysAt(keys: Keys, name: string): Keys | undefined {
 	const value = keys[name] ?? undefined;
 	if (value === undefined || (typeof value === "object" && !Array.isArray(value))) return value as Keys;

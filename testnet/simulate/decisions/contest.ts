@@ -32,7 +32,7 @@ export const SLOT: Slot = { scope: "ab".repeat(32), subject: "test", instance: "
 const text = new TextEncoder();
 const values = new Map<string, Uint8Array>();
 
-/** The value that a name stands for, always the same bytes. */
+/** Maps a name to a deterministic value. */
 export function valueNamed(name: string): Uint8Array {
 	const value = values.get(name) ?? sha256(text.encode(name));
 	values.set(name, value);
@@ -41,7 +41,9 @@ export function valueNamed(name: string): Uint8Array {
 
 const keysOf = new Map<number, readonly SigningKey[]>();
 
-/** The same keys in every run, sorted by peer, with signatures made once: thousands of runs share them. */
+/**
+ * Returns deterministic keys, sorted by peer ID. Signatures are cached, because thousands of runs share them.
+ */
 export function simulatedKeys(members: number): readonly SigningKey[] {
 	const known = keysOf.get(members);
 	if (known !== undefined) return known;
@@ -64,15 +66,15 @@ export interface ContestOptions {
 	readonly members: number;
 	/** f of the electorate, or of each cohort. */
 	readonly corruption: number;
-	/** Places of the corrupt members; the member at place i leads iterations i, i + n, ... */
+	/** The indices of the corrupt members. Member i leads iterations i, i + n, ... */
 	readonly corrupt?: readonly number[];
 	readonly seed?: number;
 	readonly rules?: Rules;
-	/** Which fresh values a member objects to. */
+	/** Whether a member rejects a newly proposed value. */
 	readonly objects?: (place: number, value: Uint8Array) => boolean;
-	/** A store that keeps statements only. */
+	/** Simulates a store that keeps statements but loses certificates. */
 	readonly forgetsCertificates?: boolean;
-	/** Members are dealt to so many cohorts; more than half of them decide. */
+	/** The number of cohorts to split the members into. A decision needs a majority of cohorts. */
 	readonly cohorts?: number;
 }
 
@@ -81,7 +83,7 @@ export interface ContestMember {
 	readonly key: SigningKey;
 	readonly journal: Kept[];
 	decision: Decision;
-	/** Lost for good. */
+	/** Whether the member has failed permanently. */
 	down: boolean;
 }
 
@@ -93,7 +95,7 @@ interface Envelope {
 
 export interface Calm {
 	readonly decided: boolean;
-	/** From the furthest iteration when the calm began to the one that decided, both counted. */
+	/** The number of iterations from the highest one at stabilization to the deciding one, inclusive. */
 	readonly iterations: number;
 	readonly ms: number;
 }
@@ -103,17 +105,17 @@ export class Contest {
 	readonly honest: readonly ContestMember[];
 	readonly corrupt: readonly SigningKey[];
 	readonly isQuorum: QuorumRule;
-	/** Everything that all honest members together have sent: recipients and signatures. */
+	/** The total messages and signatures sent by honest members, counted per recipient. */
 	readonly sent = { messages: 0, signatures: 0 };
-	/** What was decided, once anybody knows. @throws when somebody decides otherwise */
+	/** The decided value, once any member knows it. A conflicting decision throws. */
 	decided: Uint8Array | undefined;
 	onSend: ((envelope: Envelope) => void) | undefined;
-	/** Sees each message once, however many receive it. */
+	/** Called once per message, regardless of the number of recipients. */
 	onMessage: ((message: DecisionMessage) => void) | undefined;
 	readonly #options: ContestOptions;
 	readonly #random: () => number;
 	readonly #byPeer: ReadonlyMap<PeerId, ContestMember>;
-	/** Honest statements: nobody else can sign them. */
+	/** The statements that honest members have signed, which the adversary cannot forge. */
 	readonly #signed = new Map<string, { statement: Statement; signatures: Map<PeerId, Uint8Array> }>();
 	/** Messages that the adversary may still deliver. */
 	#underWay: Envelope[] = [];
@@ -164,20 +166,23 @@ export class Contest {
 		);
 	}
 
-	/** What is not in the journal is gone. */
+	/** Restarts a member from its journal. All other state is lost. */
 	restart(member: ContestMember): void {
 		member.decision = this.#decisionOf(member.key, member.place, member.journal);
 		this.act(member, (decision, out) => decision.reconsider(out));
 	}
 
-	/** Puts a member into a situation that was reached elsewhere. */
+	/** Gives a member a journal and state from another simulation. */
 	adopt(member: ContestMember, journal: readonly Kept[], state?: DecisionState): void {
 		member.journal.splice(0, member.journal.length, ...journal);
 		for (const kept of journal) if ("statement" in kept) this.#note(member.key, kept.statement);
 		member.decision = this.#decisionOf(member.key, member.place, journal, state);
 	}
 
-	/** @param crashes the process ends after it has written and before it sends */
+	/**
+	 * Runs one step at a member.
+	 * @param crashes whether the member crashes after writing and before sending
+	 */
 	act(member: ContestMember, step: (decision: Decision, out: DecisionSink) => void, crashes = false): void {
 		const kept: Kept[] = [];
 		const sent: { to: readonly PeerId[]; message: DecisionMessage }[] = [];
@@ -237,14 +242,14 @@ export class Contest {
 		if (Buffer.compare(this.decided, value) !== 0) throw new Error(`two decisions, the second at ${place}`);
 	}
 
-	/** Any certificate that exists with the corrupt members' help. */
+	/** Returns a certificate for the statement, if the corrupt members' signatures can complete a quorum. */
 	forge(statement: Statement): Certificate | undefined {
 		const signatures = new Map(this.#signed.get(keyOf(statement))?.signatures);
 		for (const key of this.corrupt) signatures.set(key.peer, signStatement(key, SLOT, statement).signature);
 		return this.isQuorum(signatures) ? certificateOf(this.peers, statement, signatures) : undefined;
 	}
 
-	/** A corrupt member, or the adversary in an honest one's name, says something to one member. */
+	/** Delivers a message to one member, signed by a corrupt member or by the key in `by`. */
 	say(
 		to: ContestMember,
 		message: { by?: SigningKey; statements?: readonly Statement[]; certificates?: readonly Certificate[] },
@@ -269,7 +274,7 @@ export class Contest {
 		return from[this.#below(from.length)] as T;
 	}
 
-	/** One deed of the corrupt members: two-faced proposals and votes, certificates shown to some, nonsense. */
+	/** Performs one Byzantine action: equivocating, revealing certificates selectively, or sending garbage. */
 	mischief(): void {
 		if (this.corrupt.length === 0) return;
 		const furthest = Math.max(...this.honest.map(({ decision }) => decision.iteration));
@@ -286,7 +291,7 @@ export class Contest {
 			const kind = this.#pick(["vote", "vote", "skip", "final"] as const);
 			const statement: Statement =
 				kind === "skip" ? { kind, iteration } : { kind, iteration, value: this.#pick(candidates) };
-			// A decision is shown rarely: keeping it back is worse.
+			// Reveal decisions rarely, because withholding them is the stronger attack.
 			const certificates = known
 				.filter(({ kind }) => this.#below(kind === "final" ? 50 : 3) === 0)
 				.flatMap((one) => this.forge(one) ?? []);
@@ -304,7 +309,10 @@ export class Contest {
 		return certificateOf(this.peers, { kind: "skip", iteration: 0 }, signatures);
 	}
 
-	/** The adversary chooses what happens next, until somebody has decided. Nothing is certain to arrive. */
+	/**
+	 * Runs the asynchronous phase until a member decides or the steps run out. The adversary schedules every
+	 * event and may drop any message.
+	 */
 	chaos(steps: number, lossInTen: number): number {
 		let step = 0;
 		for (; step < steps && this.decided === undefined; step++) {
@@ -329,8 +337,8 @@ export class Contest {
 	}
 
 	/**
-	 * From now on messages among members that are up arrive within `delayMs`, and clocks run. The corrupt go on doing
-	 * what they like.
+	 * Runs the phase after stabilization: timers fire, and messages between live members arrive within
+	 * `delayMs`. Corrupt members keep misbehaving.
 	 */
 	calm({ delayMs = 100, patienceMs = 5000, limitMs = 3e6, tickMs = 250, mischief = true } = {}): Calm {
 		const { up } = this;

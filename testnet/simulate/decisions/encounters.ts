@@ -14,7 +14,10 @@ export interface Encounters {
 	readonly iterations: number;
 }
 
-/** The first `corruption` leaders are corrupt and silent. Patience counts by the clock on the wall, online or not. */
+/**
+ * The first `corruption` leaders are corrupt and silent. Timeouts use wall-clock time, whether or not a
+ * member is online.
+ */
 export function decideInPairs(
 	members: number,
 	corruption: number,

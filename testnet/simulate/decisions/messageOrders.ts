@@ -26,7 +26,7 @@ import { SLOT, simulatedKeys, valueNamed } from "./contest.ts";
 
 export interface OrderSetting {
 	readonly members: number;
-	/** The first ones. */
+	/** The number of corrupt members. They have the lowest indices. */
 	readonly corrupt: number;
 	/** Iterations that have a leader; nothing is proposed after them. */
 	readonly iterations: number;
@@ -37,11 +37,11 @@ export interface OrderSetting {
 
 export interface MessageOrders {
 	readonly worlds: number;
-	/** Whether these are all. */
+	/** Whether the exploration was exhaustive. */
 	readonly complete: boolean;
-	/** Worlds in which somebody knows a decision. */
+	/** The number of worlds in which some member has decided. */
 	readonly decided: number;
-	/** A world with two decisions; undefined when there is none. */
+	/** A world with two conflicting decisions, if one was found. */
 	readonly violation: string | undefined;
 }
 
@@ -54,7 +54,7 @@ export function journalOf({ own, notarized, skipped, decided }: DecisionState): 
 	];
 }
 
-/** All that a member in this state has signed. */
+/** Returns all statements that a member in this state has signed. */
 export function statementsOf({ own }: Pick<DecisionState, "own">): Statement[] {
 	return [...own].flatMap(([iteration, { vote, skip, final }]): Statement[] => [
 		...(vote === undefined ? [] : [{ kind: "vote" as const, iteration, value: Buffer.from(vote, "hex") }]),
@@ -63,7 +63,10 @@ export function statementsOf({ own }: Pick<DecisionState, "own">): Statement[] {
 	]);
 }
 
-/** Equal for states that behave alike: what is proven or decided already need not be heard again. */
+/**
+ * Returns a key that is equal for equivalent states. It ignores statements about matters that are already
+ * certified or decided.
+ */
 function behaviourOf(state: DecisionState): string {
 	const { own, notarized, skipped, heard, iteration, decided, paused } = state;
 	const signed = [...own].sort(([a], [b]) => a - b);
@@ -90,7 +93,7 @@ interface Reached {
 	readonly next: Map<number, number>;
 }
 
-/** One member's states, by number: there are few, and millions of worlds. */
+/** Interns one member's states as numbers, because millions of worlds share a few states. */
 class MemberStates {
 	readonly #byBehaviour = new Map<string, number>();
 	readonly #states: Reached[] = [];
@@ -128,8 +131,9 @@ class MemberStates {
 }
 
 /**
- * @param limit worlds after which the exploration is cut off
- * @param visit sees the honest members' states of one world in `each`
+ * Explores all reachable worlds. A world is the combined state of the honest members.
+ * @param limit the maximum number of worlds
+ * @param visit called with the honest members' states for one in every `each` worlds
  */
 export function exploreOrders(
 	setting: OrderSetting,
@@ -173,7 +177,9 @@ export function exploreOrders(
 			const whole = { iteration, asks: false, statements: [], certificates: [], ...message };
 			decision.receive(peers.find((peer) => peer !== honest[index]?.peer) as PeerId, whole, SILENT);
 		});
-	/** Places in `keys` of the members that receive a statement: proposals go to all. */
+	/**
+	 * Whether a member receives a statement. Proposals go to all members, and other statements go to a leader.
+	 */
 	const isFor = (index: number, statement: Statement, by: number): boolean => {
 		const { kind, iteration } = statement;
 		const isProposal = kind === "vote" && leaderOf(iteration) === peers[by];
@@ -201,7 +207,7 @@ export function exploreOrders(
 		if (decisions.size > 0) decided++;
 		if (decisions.size > 1) violation = states.map(({ state }) => behaviourOf(state)).join("\n");
 		if (visited++ % each === 0) visit?.(states.map(({ state }) => state));
-		/** Places of those who signed, by statement. */
+		/** The signers' indices, by statement. */
 		const signers: number[][] = [];
 		for (const [index, { signed }] of states.entries())
 			for (const number of signed) signers[number] = [...(signers[number] ?? []), corrupt + index];

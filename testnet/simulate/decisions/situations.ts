@@ -14,7 +14,7 @@ import { seededRandomForTests } from "../seededRandom.ts";
 import { type Calm, Contest, valueNamed } from "./contest.ts";
 import { journalOf, statementsOf } from "./messageOrders.ts";
 
-/** Members and how many of them are assumed corrupt. */
+/** Pairs of the federation's size and its corruption threshold. */
 const SHAPES = [
 	[3, 0],
 	[4, 0],
@@ -27,11 +27,14 @@ const SHAPES = [
 	[13, 4],
 ] as const;
 
-/** Counts how decisions end in the calm. */
+/** Tallies the outcomes of runs after stabilization. */
 export class Endings {
 	runs = 0;
 	undecided = 0;
-	/** Decided later than the argument allows: one iteration is spoiled, then each faulty member may lead once. */
+	/**
+	 * Runs that exceeded the liveness bound, which allows one spoiled iteration and one turn for each faulty
+	 * leader.
+	 */
 	late = 0;
 	/** Runs by the number of iterations that they took. */
 	readonly iterations: number[] = [];
@@ -46,8 +49,8 @@ export class Endings {
 }
 
 /**
- * After a random time under the adversary's hand: loss, repetition, restarts, crashes before sending, corrupt members,
- * and as many lost for good as a quorum can do without.
+ * Returns a simulation after a random adversarial phase with message loss, duplication, restarts, crashes
+ * before sending and corrupt members. As many members as a quorum can spare may fail permanently.
  */
 export function randomSituation(seed: number): { readonly contest: Contest; readonly steps: number } {
 	const random = seededRandomForTests(seed);
@@ -63,7 +66,10 @@ export function randomSituation(seed: number): { readonly contest: Contest; read
 	return { contest, steps: contest.chaos(50 + below(1500), below(10)) };
 }
 
-/** Twenty members in five cohorts, one of each corrupt; more than half of the cohorts decide. */
+/**
+ * Simulates twenty members in five cohorts, each with one corrupt member. A decision needs a majority of
+ * cohorts.
+ */
 export function randomCohorts(seed: number): Contest {
 	const corrupt = Array.from({ length: 5 }, (_, cohort) => cohort + 5 * (seed % 4));
 	const contest = new Contest({ members: 20, corruption: 1, cohorts: 5, corrupt, seed });
@@ -74,11 +80,14 @@ export function randomCohorts(seed: number): Contest {
 export interface Explored {
 	readonly members: number;
 	readonly corrupt: number;
-	/** Counts the situations: who is corrupt or lost, and who stands where, changes with it. */
+	/** A counter that varies the members' positions, and which of them are corrupt or have failed. */
 	readonly turn: number;
 }
 
-/** Honest members in these states; with nobody corrupt, one member is lost for good instead. */
+/**
+ * Starts a simulation from the honest members' states. If no member is corrupt, one fails permanently
+ * instead.
+ */
 export function fromStates({ members, corrupt, turn }: Explored, states: readonly DecisionState[]): Contest {
 	const places = Array.from({ length: corrupt }, (_, place) => place);
 	const contest = new Contest({ members, corruption: corrupt, corrupt: places, seed: turn });
@@ -90,7 +99,7 @@ export function fromStates({ members, corrupt, turn }: Explored, states: readonl
 	);
 	for (const [i, member] of contest.honest.entries()) {
 		const state = structuredClone(states[i] as DecisionState);
-		// Worlds share states that behave alike: others may have signed what is proven already.
+		// Worlds share equivalent states, so a state may hold signatures that were never made in this world.
 		for (const tallies of state.heard.values())
 			for (const [key, { signatures }] of tallies)
 				for (const by of signatures.keys()) if (signed.get(by)?.has(key) === false) signatures.delete(by);
@@ -101,8 +110,9 @@ export function fromStates({ members, corrupt, turn }: Explored, states: readonl
 }
 
 /**
- * Everybody restarts with the least that it may have: its own statements, and the notarization of what it finalized.
- * @param signed what each honest member has signed, by iteration
+ * Restarts every member with the minimum durable state: its own statements, and the notarizations of the
+ * values that it finalized.
+ * @param signed each honest member's statements, by iteration
  */
 export function fromStatements(
 	{ members, corrupt, turn }: Explored,

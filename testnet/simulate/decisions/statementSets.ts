@@ -22,16 +22,16 @@ export interface StatementSetting {
 	readonly corrupt: number;
 	readonly iterations: number;
 	readonly rules?: Rules;
-	/** Another than floor((n + f) / 2) + 1, to show that it is needed. */
+	/** Overrides floor((n + f) / 2) + 1, to show that this quorum is necessary. */
 	readonly quorum?: number;
 }
 
 export interface StatementSets {
-	/** Sets of statements, or ways to sign within an iteration. */
+	/** The number of statement sets explored, or of signing patterns within an iteration. */
 	readonly states: number;
-	/** Which certificates exist together: one text for each combination. */
+	/** The reachable combinations of certificates, one string each. */
 	readonly certificates: ReadonlySet<string>;
-	/** A combination with two decisions; undefined when there is none. */
+	/** A combination with two conflicting decisions, if one was found. */
 	readonly violation: string | undefined;
 }
 
@@ -66,14 +66,17 @@ function quorumOf({ members, corrupt, quorum }: StatementSetting): number {
 	return quorum ?? Math.floor((members + corrupt) / 2) + 1;
 }
 
-/** All that a member may have signed in one iteration, broken rules included; its place here is its digit. */
+/**
+ * Every combination that a member could sign in one iteration, including illegal ones. The index is its
+ * digit.
+ */
 const OWNS: readonly Own[] = [undefined, ...VALUES].flatMap((final) =>
 	[false, true].flatMap((skip) => [undefined, ...VALUES].map((vote) => ({ vote, skip, final }))),
 );
 const place = (value: string | undefined) => VALUES.indexOf(value as Value) + 1;
 const digitOf = ({ vote, skip, final }: Own) => 6 * place(final) + (skip ? 3 : 0) + place(vote);
 
-/** What a member that has signed `own` in an iteration may add to it, as digits. */
+/** Returns the digits that a member can reach from `own` by signing one more statement. */
 function additions(rules: Rules, own: Own, proven: Proven, iteration: number): number[] {
 	const next: Own[] = rules.maySkip(own) ? [{ ...own, skip: true }] : [];
 	for (const value of VALUES) {
@@ -93,8 +96,8 @@ function layerOf(owns: readonly Own[], corrupt: number, quorum: number): Layer {
 }
 
 /**
- * Every reachable set, one statement after another.
- * @param visit sees what each honest member has signed, by iteration
+ * Explores every reachable set, adding one statement at a time.
+ * @param visit called with each honest member's statements, by iteration
  */
 export function exploreStatements(
 	setting: StatementSetting,
@@ -130,7 +133,7 @@ export function exploreStatements(
 		violation = violationOf(layers);
 		const proven = provenBy(layers);
 		for (const [member, code] of codes.entries()) {
-			// Members are interchangeable: of equal ones the first acts.
+			// Members are interchangeable, so only the first of those in equal states acts.
 			if (codes.indexOf(code) !== member) continue;
 			for (const [i, weight] of weights.entries()) {
 				const here = signed[member]?.[i] as Own;
@@ -147,7 +150,7 @@ export function exploreStatements(
 	return { states: seen.size, certificates, violation };
 }
 
-/** All that one member can have signed in an iteration. */
+/** Returns every combination that one member can legally sign in an iteration. */
 function reachableOwns(rules: Rules, proven: Proven, iteration: number): Own[] {
 	const found = new Set([digitOf(NOTHING_SIGNED)]);
 	for (const digit of found)
@@ -166,17 +169,17 @@ function* combinations<T>(from: readonly T[], count: number, first = 0): Generat
 }
 
 /**
- * The same, iteration by iteration, remembering certificates only: a rule depends on certificates of earlier
- * iterations and on statements of its own, and a further statement forbids nothing but to its signer, so that every
- * run can be sorted by iteration. Cheap enough for more members and iterations; where both explorations run, they
- * must find the same certificates.
+ * Explores one iteration at a time and keeps only certificates, which scales to more members and iterations.
+ * Every run can be sorted by iteration: a rule depends only on earlier certificates and its own iteration's
+ * statements, and a statement restricts only its signer. The result must match that of
+ * {@link exploreStatements}.
  */
 export function exploreByIteration(setting: StatementSetting): StatementSets {
 	const { members, corrupt, iterations, rules = RULES } = setting;
 	const quorum = quorumOf(setting);
 	const remembered = new Map<string, readonly Layer[]>();
 	let states = 0;
-	/** Certificates of the next iteration, for each way in which the honest members can have signed in it. */
+	/** Returns the next iteration's certificates for each way that the honest members can sign in it. */
 	const next = (layers: readonly Layer[]): readonly Layer[] => {
 		const i = layers.length;
 		const before = provenBy(layers);
@@ -192,7 +195,7 @@ export function exploreByIteration(setting: StatementSetting): StatementSets {
 			for (const owns of combinations(reachableOwns(rules, proven, i), members - corrupt)) {
 				states++;
 				const layer = layerOf(owns, corrupt, quorum);
-				// Votes come first: what was finalized must have been notarized by them.
+				// A value can be finalized only if this iteration's votes notarize it.
 				if (assumed.every((value) => layer.notarized.includes(value))) found.set(describe([layer]), layer);
 			}
 		}
