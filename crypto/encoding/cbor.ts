@@ -10,7 +10,10 @@ import { type Encodable, writeCanonical, writeCanonicalParts } from "./cborWrite
 /** The default input limit of {@link decodeCanonical}: the size of one network message. */
 const DEFAULT_MAX_BYTES = 1024 * 1024;
 
-/** Deepest nesting of arrays and maps; far above every message, far below the stack's limit. */
+/**
+ * The maximum nesting of arrays and maps. It is far more than any message needs, and far below the stack's
+ * limit.
+ */
 const MAX_DEPTH = 32;
 
 /**
@@ -45,10 +48,9 @@ function encoded<T>(write: () => T): T {
 }
 
 /**
- * Decodes canonical CBOR and refuses every other form of it, so that two different byte
- * strings never stand for one signed value.
- * Integers beyond 2^53 come back as bigint. Byte strings are copies by default.
- * @param maxBytes refuses longer input before looking at it (default 1 MiB)
+ * Decodes canonical CBOR and rejects every other form, so that a signed value has only one encoding. Integers
+ * beyond 2^53 are returned as bigint. Byte strings are copied by default.
+ * @param maxBytes longer input is rejected before parsing (default 1 MiB)
  * @throws AlthingError `encoding.not_canonical` | `encoding.too_large`
  */
 export function decodeCanonical(
@@ -88,7 +90,7 @@ export function toHex(bytes: Uint8Array): string {
 }
 
 /**
- * The bytes of hexadecimal text, upper or lower case.
+ * Parses hexadecimal text in either case.
  * @throws AlthingError `encoding.not_hex`
  */
 export function fromHex(text: string): Uint8Array {

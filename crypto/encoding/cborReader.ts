@@ -4,7 +4,7 @@
  * numbers as integers, and text keys sorted by their encodings.
  */
 const MAJOR = { unsigned: 0, negative: 1, bytes: 2, text: 3, array: 4, map: 5 } as const;
-/** Native decoding costs more than a short loop up to about here. */
+/** The approximate length up to which a loop is faster than native decoding. */
 const SHORT_TEXT = 24;
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
@@ -14,7 +14,10 @@ const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
  */
 export const SHORT_BYTES = 64;
 
-/** How byte strings longer than {@link SHORT_BYTES} are read. Views keep all of the encoding alive, and need it unchanged. */
+/**
+ * Whether byte strings longer than {@link SHORT_BYTES} are copied. A view keeps the whole input alive, and
+ * the input must not change.
+ */
 export type ByteStrings = "copies" | "views";
 
 /** @throws Error saying why the bytes are not the canonical encoding of one value */
@@ -41,7 +44,7 @@ class Reader {
 		if (this.#at !== this.#bytes.length) throw new Error("bytes follow its value");
 	}
 
-	/** @param depth levels of arrays and maps that may still follow */
+	/** @param depth the remaining nesting allowance for arrays and maps */
 	value(depth: number): unknown {
 		const initial = this.#byte();
 		const major = initial >> 5;
@@ -98,7 +101,10 @@ class Reader {
 		return values;
 	}
 
-	/** Whether one encoded key sorts before another: by their bytes, of which the first hold the length. */
+	/**
+	 * Whether one encoded key sorts before another. Encodings start with the length, so shorter keys come
+	 * first.
+	 */
 	#isBefore(at: number, end: number, otherAt: number, otherEnd: number): boolean {
 		const bytes = this.#bytes;
 		for (let i = 0; at + i < end && otherAt + i < otherEnd; i++) {
@@ -207,7 +213,7 @@ function negative(value: number | bigint): number | bigint {
 	return result >= Number.MIN_SAFE_INTEGER ? Number(result) : result;
 }
 
-/** Whole numbers have one encoding, as integers, as far as they are exact. */
+/** Rejects floats that are not finite, and safe integers, which must be encoded as integers. */
 function fraction(value: number): number {
 	if (!Number.isFinite(value)) throw new Error("it holds a number that is not finite");
 	if (Number.isSafeInteger(value)) throw new Error("a whole number is written as a float");
@@ -220,7 +226,7 @@ function half(bits: number): number {
 	if (exponent === 31) return fraction(Number.POSITIVE_INFINITY);
 	const sign = bits & 0x8000 ? -1 : 1;
 	if (exponent > 0) return fraction(sign * (1024 + mantissa) * 2 ** (exponent - 25));
-	// The encoder writes only powers of two in the half floats' lowest range.
+	// Among subnormal half floats, the encoder writes only powers of two.
 	if ((mantissa & (mantissa - 1)) !== 0) throw new Error("a number has another encoding");
 	return fraction(sign * mantissa * 2 ** -24);
 }

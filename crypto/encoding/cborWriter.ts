@@ -22,7 +22,7 @@ const FIRST_BYTES = 4096;
 const KEPT_BYTES = 2 ** 20;
 /** Byte strings of at least this size become separate parts, and are not copied into the buffer. */
 const OWN_PART_BYTES = 2 ** 16;
-/** Native encoding costs more than a short loop up to about here. */
+/** The approximate length up to which a loop is faster than native encoding. */
 const SHORT_TEXT = 48;
 const FEW_KEYS = 16;
 
@@ -216,7 +216,7 @@ function byAscii(a: string, b: string): number {
 	return a.length - b.length || (a < b ? -1 : 1);
 }
 
-/** Orders keys by their encodings, of which the first bytes hold the length. */
+/** Orders keys as their encodings would sort: by length, then by bytes. */
 function byEncoding(a: string, b: string): number {
 	if (isAscii(a) && isAscii(b)) return byAscii(a, b);
 	const [first, second] = [Buffer.from(a), Buffer.from(b)];

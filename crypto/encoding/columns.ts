@@ -51,7 +51,7 @@ export function copyRows(count: number, to: Column, source: Column): void {
 		copyBytes(to.bytes, i * to.strideBytes, source.bytes, i * source.strideBytes, source.sizeBytes);
 }
 
-/** Copies a few bytes, for which a view costs more than a loop. */
+/** Copies a short range with a loop, which is cheaper than creating a view. */
 export function copyBytes(to: Uint8Array, at: number, source: Uint8Array, from: number, count: number): void {
 	for (let i = 0; i < count; i++) to[at + i] = source[from + i] as number;
 }

@@ -12,7 +12,7 @@ export function integerOf(encoded: Uint8Array): bigint {
 	return (((((d << 64n) | c) << 64n) | b) << 64n) | a;
 }
 
-/** @param value from 0 and below 2^256 */
+/** @param value an integer in [0, 2^256) */
 export function encodedInteger(value: bigint): Uint8Array {
 	for (let word = 0; word < 4; word++) words[word] = BigInt.asUintN(64, value >> BigInt(64 * word));
 	return bytes.slice();

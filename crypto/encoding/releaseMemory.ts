@@ -4,7 +4,7 @@
  * which cost more to obtain than to fill.
  */
 export function releaseMemory(array: Uint8Array | Uint32Array | BigUint64Array): void {
-	// Small buffers of Node share one array, which stays.
+	// Node's small buffers share a pool, which must not be freed.
 	if (array.byteLength === array.buffer.byteLength) releaseBuffer(array);
 }
 

@@ -38,7 +38,7 @@ export class CoefficientRing {
 	readonly opened: Opened;
 	/** The number of coefficients in a polynomial. */
 	readonly degree: number;
-	/** The ciphertexts' modulus is their product. */
+	/** The primes whose product is the ciphertext modulus. */
 	readonly primes: readonly bigint[];
 	readonly #header: Uint8Array;
 
@@ -78,7 +78,7 @@ export class CoefficientRing {
 		return this.plaintext(coefficients);
 	}
 
-	/** @param coefficients all of them, below 2^48 */
+	/** @param coefficients one value below 2^48 for every coefficient */
 	plaintext(coefficients: BigUint64Array): Plaintext {
 		const bytes = new Uint8Array(PLAINTEXT_HEADER + coefficients.byteLength);
 		const view = new DataView(bytes.buffer);
@@ -124,7 +124,7 @@ export class CoefficientRing {
 		return readCiphertext(this.opened, bytes, PRIMES);
 	}
 
-	/** @throws AlthingError `encryption.malformed` where it is too long for a public key */
+	/** @throws AlthingError `encryption.malformed` if the input is too long for a public key */
 	requireKeySize(publicKey: Uint8Array): void {
 		requireSize(publicKey, this.#bytesOf(PRIMES + 1), "A public key");
 	}
@@ -197,7 +197,7 @@ export class CoefficientRing {
 		return result;
 	}
 
-	/** In place. */
+	/** Adds `other` to `polynomial` in place. */
 	add(polynomial: Polynomial, other: Polynomial): void {
 		for (const [k, prime] of this.primes.entries())
 			for (let i = k * this.degree; i < (k + 1) * this.degree; i++) {

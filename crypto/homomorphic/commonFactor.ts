@@ -32,7 +32,7 @@ export interface SampleSecrets {
 	readonly errors: Int32Array;
 }
 
-/** A challenge has twice as many values as a polynomial has coefficients. */
+/** Returns the number of repetitions needed for soundness. Each has 2 * degree possible challenges. */
 function repetitions(degree: number): number {
 	return Math.ceil(SOUNDNESS_BITS / Math.log2(2 * degree));
 }
@@ -134,7 +134,7 @@ export class CommonFactor {
 		return hashFields("althing/sample-proof/1", context, ...hashes);
 	}
 
-	/** Powers of the variable, by repetition. */
+	/** Returns each repetition's challenge, as the exponent of a monomial. */
 	#shiftsOf(challenge: Uint8Array): readonly number[] {
 		const words = new Uint16Array(challenge.slice().buffer);
 		return Array.from(

@@ -24,7 +24,7 @@ import { loadReceived } from "./seal.ts";
 const MAX_FACTOR = 2 ** 17;
 /** The size of the flooding noise in a reply. */
 const FLOOD_BITS = 96;
-/** Products that may be added up in one reply. */
+/** The maximum number of products summed in one reply. */
 const MAX_SUMMED = 16;
 
 /** The party that holds the vector. Its secret key exists only in this object. */
@@ -32,7 +32,7 @@ export class VectorOwner {
 	readonly #ring: CoefficientRing;
 	readonly #encryptor: Encryptor;
 	readonly #decryptor: Decryptor;
-	/** For {@link MatrixOwner}. */
+	/** The public key to send to the {@link MatrixOwner}. */
 	readonly publicKey: Uint8Array;
 
 	static async create(securityBits: SecurityBits): Promise<VectorOwner> {
@@ -51,7 +51,7 @@ export class VectorOwner {
 		for (const one of [generator, secretKey, publicKey]) one.delete();
 	}
 
-	/** @param vector whole numbers, at most as many as the degree */
+	/** @param vector integers; the length must not exceed the polynomial degree */
 	encrypt(vector: Float64Array): Uint8Array {
 		const plain = this.#ring.plaintextOf(vector);
 		const encrypted = this.#encryptor.encryptSymmetricSerializable(plain);
@@ -100,7 +100,7 @@ export class VectorOwner {
 	}
 }
 
-/** How the products of a matrix with vectors of this length are laid out in replies. */
+/** The layout of a matrix-vector product across reply ciphertexts. */
 export interface ProductLayout {
 	readonly rows: number;
 	readonly length: number;
@@ -125,7 +125,10 @@ export class MatrixOwner {
 	readonly #ring: CoefficientRing;
 	readonly #encryptor: Encryptor;
 
-	/** @param publicKey of the other side @throws AlthingError `encryption.malformed` */
+	/**
+	 * @param publicKey the {@link VectorOwner}'s public key
+	 * @throws AlthingError `encryption.malformed`
+	 */
 	static async create(securityBits: SecurityBits, publicKey: Uint8Array): Promise<MatrixOwner> {
 		return new MatrixOwner(await CoefficientRing.open(securityBits), publicKey);
 	}

@@ -27,7 +27,7 @@ export interface WasmKernel {
 	readonly answer: string;
 }
 
-/** The exports of a kernel, as far as a self-test knows them. */
+/** The kernel exports that a self-test relies on. */
 export interface WasmExports {
 	readonly memory: { readonly buffer: ArrayBuffer };
 	readonly [name: string]: unknown;
@@ -46,7 +46,7 @@ export function wasmInstance<Exports>(kernel: WasmKernel): Exports {
 }
 
 /**
- * The exports of a new instance of a module in base64: for probes and tests, never for results.
+ * Instantiates a base64 module without its self-test. Use it only for probes and tests, never for results.
  * @throws AlthingError `crypto.unsupported_processor`
  */
 export function untestedInstance<Exports>(base64: string): Exports {
@@ -85,9 +85,9 @@ export function passesSelfTest(kernel: WasmKernel): boolean {
 }
 
 /**
- * SHA-256, in hexadecimal, of all that the steps read and return.
- * @param steps separated by semicolons: `write AT BASE64`, `read AT SIZE_BYTES`, or an exported function's name and its
- *   arguments, of which those of 64 bits end in `n`
+ * Runs a self-test, and returns the hexadecimal SHA-256 of everything that its steps read and return.
+ * @param steps separated by semicolons. Each is `write AT BASE64`, `read AT SIZE_BYTES`, or an exported
+ *   function's name and arguments. 64-bit arguments end in `n`.
  */
 export function selfTestAnswer(exports: WasmExports, steps: string): string {
 	const memory = Buffer.from(exports.memory.buffer);

@@ -1,7 +1,7 @@
 /** A pseudorandom permutation that every party derives from a public seed. */
 import { forEachChunk } from "./maskStream.ts";
 
-/** 0 .. count - 1 in an order that everybody works out from a public seed: by the keystream's 64-bit words. */
+/** Returns a permutation of 0 .. count - 1, sorted by 64-bit words of the seed's keystream. */
 export function publicPermutation(count: number, seed: Uint8Array): number[] {
 	const keys: bigint[] = [];
 	forEachChunk(2 * count, seed, (_, words) => {

@@ -16,7 +16,7 @@ export function isModulusBits(bits: number): bits is ModulusBits {
 	return Number.isInteger(bits) && bits >= MIN_MODULUS_BITS && bits <= MAX_MODULUS_BITS;
 }
 
-/** Bytes of a packed vector. */
+/** Returns the size in bytes of a packed vector. */
 export function packedSize(length: number, modulusBits: ModulusBits): number {
 	return Math.ceil((length * modulusBits) / 8);
 }
@@ -42,7 +42,7 @@ export function requirePacked(bytes: Uint8Array, modulusBits: ModulusBits, lengt
 /** True when every value is below 2^modulusBits. */
 export function isReduced(values: Uint32Array, modulusBits: ModulusBits): boolean {
 	if (modulusBits === 32) return true;
-	// Four at a time, and as signed words, which stay small integers.
+	// Check four values at a time, as signed words, which V8 keeps as small integers.
 	const words = new Int32Array(values.buffer, values.byteOffset, values.length);
 	let all = 0;
 	let i = 0;
@@ -89,7 +89,10 @@ export function packedSum(
 	return bytes;
 }
 
-/** The sum; below 2^modulusBits if any summand is packed. @throws AlthingError `crypto.bad_length` */
+/**
+ * Returns the unpacked sum. It is reduced mod 2^modulusBits if any summand is packed.
+ * @throws AlthingError `crypto.bad_length`
+ */
 export function unpackedSum(summands: Summands, modulusBits: ModulusBits, length: number): Uint32Array {
 	const values = new Uint32Array(length);
 	forEachBlock(summands, modulusBits, length, (bits, first, count) => {

@@ -14,9 +14,9 @@ interface WasmExports {
 
 /** `project` accumulates the given number of groups into `low` and `high`. */
 export interface RingProjectionSums extends Pick<WasmExports, "project"> {
-	/** Eight a group. */
+	/** Eight values per group. */
 	readonly values: Uint16Array;
-	/** 128 bytes a group. */
+	/** 128 keystream bytes per group. */
 	readonly stream: Uint8Array;
 	/** Sums of the low bytes, mod 2^16. */
 	readonly low: Uint16Array;

@@ -14,7 +14,10 @@ import { chosenSums } from "./subsetLookup.ts";
 
 export const SIGN_PROJECTIONS = 16;
 
-/** T/2: an honest vector's squares add up to more than this times |x|^2 with probability at most 2^-40. */
+/**
+ * T/2. The sum of an honest vector's squared projections exceeds this multiple of |x|^2 with probability at
+ * most 2^-40.
+ */
 export const SQUARES_LIMIT = 101 / 2;
 
 /**
@@ -26,11 +29,11 @@ export function largestProjectedNorm(modulusBits: ModulusBits): number {
 }
 
 /**
- * Bit j of nibble 2 k of a group of four coordinates says whether projection k adds coordinate j, that of
- * nibble 2 k + 1 whether it subtracts it; both leave it out.
+ * Computes the 16 projections. For each group of four coordinates, bit j of keystream nibble 2 k adds
+ * coordinate j to projection k, and bit j of nibble 2 k + 1 subtracts it. If both are set, they cancel.
  * @param seed32 32 public bytes
  * @param values only the low `modulusBits` bits matter
- * @param before coordinates before `values`, where they are a part of a vector: a multiple of 4
+ * @param before the offset of a slice within the whole vector, a multiple of 4
  * @returns 16 values below 2^modulusBits
  * @throws AlthingError `crypto.bad_key`
  */

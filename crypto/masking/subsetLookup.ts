@@ -40,11 +40,11 @@ function instantiate(): Lookup {
 	};
 }
 
-/** How many coordinates a group has, bytes of keystream for each, and sums that it adds to. */
+/** The coordinates per group, keystream bytes per group and number of sums for each kind of projection. */
 const SHAPES = {
-	/** Bit j of byte k says whether sum k has the group's coordinate j. */
+	/** Bit j of byte k says whether sum k includes the group's coordinate j. */
 	subsets: { group: 8, streamBytes: 128, sums: 128 },
-	/** Bit j of the low half of byte k: whether sum k has coordinate j; of the high half: whether it is taken away. */
+	/** Bit j of byte k's low nibble adds coordinate j to sum k, and bit j of its high nibble subtracts it. */
 	signs: { group: 4, streamBytes: 16, sums: 16 },
 } as const;
 

@@ -35,8 +35,8 @@ export function seal(
 }
 
 /**
- * Decrypts what {@link seal} made; returns plaintext only after its tag was checked.
- * @throws AlthingError `crypto.not_authentic` when key, nonce, data or associated data differ
+ * Decrypts the output of {@link seal}. Returns the plaintext only after verifying its tag.
+ * @throws AlthingError `crypto.not_authentic` if the key, nonce, data or associated data differ
  */
 export function open(
 	key: Uint8Array,

@@ -9,10 +9,10 @@ import { AEAD_TAG_BYTES } from "./aead.ts";
 const ALGORITHM = "aes-256-gcm";
 
 /**
- * Encrypts and authenticates; a nonce must never repeat under one key.
- * @param parts of the plaintext, in their order
- * @param pieceBytes that are encrypted at a time
- * @returns ciphertext piece by piece, then the 16-byte tag
+ * Encrypts and authenticates. A nonce must never repeat under one key.
+ * @param parts the consecutive parts of the plaintext
+ * @param pieceBytes the number of bytes to encrypt at a time
+ * @returns the ciphertext in pieces, followed by the 16-byte tag
  */
 export function* sealInPieces(
 	key: Uint8Array,
@@ -30,7 +30,7 @@ export function* sealInPieces(
 	yield cipher.getAuthTag();
 }
 
-/** Decrypts piece by piece. Nothing of the plaintext may be used before {@link finish} has checked its tag. */
+/** Decrypts incrementally. Do not use any plaintext until {@link finish} has verified the tag. */
 export class Opening {
 	readonly #decipher;
 
@@ -41,7 +41,7 @@ export class Opening {
 		this.#decipher.setAAD(associatedData);
 	}
 
-	/** @returns as many bytes of the plaintext */
+	/** @returns unverified plaintext of the same length */
 	next(ciphertext: Uint8Array): Uint8Array {
 		return this.#decipher.update(ciphertext);
 	}

@@ -33,7 +33,7 @@ export type Bit = Row | boolean;
 /** Binary numbers, one per lane, least significant bit first. */
 export type Bits = readonly Bit[];
 
-/** Tweaks of the hash are 32 bits long. */
+/** The hash's 32-bit tweak limits the number of AND gates. */
 const MAX_ANDS = 2 ** 32 - 1;
 
 /** Builds a circuit gate by gate, folding constants. */
@@ -71,7 +71,7 @@ export class BooleanCircuitBuilder {
 		return typeof a === "boolean" ? !a : this.#add({ op: "not", a, lanes: this.lanesOf(a) });
 	}
 
-	/** `a` where the condition holds, `b` elsewhere. */
+	/** Returns `a` in lanes where the condition is true, and `b` in the others. */
 	select(condition: Bit, a: Bit, b: Bit): Bit {
 		return this.xor(b, this.and(condition, this.xor(a, b)));
 	}

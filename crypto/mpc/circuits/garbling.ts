@@ -88,7 +88,7 @@ abstract class Labelled {
 	 */
 	inputSums(key: Uint8Array, spans: readonly Span[], masks: number): Uint8Array {
 		const { bytes, bitsAt, onceAt } = this.gates;
-		// By group of eight sums and value of their byte, four words each.
+		// Four-word partial sums, indexed by group of eight sums and by the value of the group's byte.
 		const parts = new Int32Array(bytes.buffer, onceAt.value, (SUMS / 8) * 256 * LABEL_WORDS).fill(0);
 		for (const [i, { first, count }] of spans.entries())
 			forEachChunk(2 * count, hashFields("althing/label-sums/1", key, i), (offset, words) => {
@@ -300,7 +300,7 @@ export class Evaluation extends Labelled {
 		this.#run.next();
 	}
 
-	/** The label of each lane of an output, once all pieces were taken. */
+	/** Returns the label of each lane of an output. Call it after all pieces have been evaluated. */
 	outputLabels(row: Row): Uint8Array {
 		return this.rowOf(row).slice();
 	}

@@ -25,14 +25,14 @@ export function isLess(circuit: BooleanCircuitBuilder, a: Bits, b: Bits): Bit {
 	return borrow;
 }
 
-/** `a` where the condition holds, `b` elsewhere. */
+/** Returns `a` in lanes where the condition is true, and `b` in the others. */
 export function select(circuit: BooleanCircuitBuilder, condition: Bit, a: Bits, b: Bits): Bits {
 	return Array.from({ length: Math.max(a.length, b.length) }, (_, i) =>
 		circuit.select(condition, a[i] ?? false, b[i] ?? false),
 	);
 }
 
-/** @param value a whole number from 0 */
+/** @param value a non-negative integer */
 export function constant(value: number | bigint, bits: number): Bits {
 	return Array.from({ length: bits }, (_, i) => ((BigInt(value) >> BigInt(i)) & 1n) === 1n);
 }

@@ -8,7 +8,7 @@ import { releaseMemory } from "../../encoding/releaseMemory.ts";
 
 /** The size of a label, and of its hash. */
 export const LABEL_BYTES = 16;
-/** 32-bit words of a label. */
+/** The size of a label in 32-bit words. */
 export const LABEL_WORDS = 4;
 
 /** The second word of the tweak, for domain separation. Gates use 0 and 1 (gates.wat). */

@@ -85,7 +85,7 @@ function placesOf(
 	for (const rows of outputs.values()) for (const row of rows) lastUse[row] = Number.POSITIVE_INFINITY;
 
 	const places = new Float64Array(gates.length);
-	/** By number of lanes. */
+	/** The free label slots, by number of lanes. */
 	const vacant = new Map<number, number[]>();
 	let all = 0;
 	const place = (row: Row) => {

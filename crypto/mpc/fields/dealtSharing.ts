@@ -97,8 +97,8 @@ export class DealtSharing {
 	}
 
 	/**
-	 * Shares, of degree `threshold`, of uniform elements.
-	 * @throws AlthingError `sharing.exhausted` where not enough were dealt
+	 * Returns degree-`threshold` shares of uniformly random elements.
+	 * @throws AlthingError `sharing.exhausted` if too few were dealt
 	 */
 	random(length: number): BigUint64Array {
 		if (length > this.available)

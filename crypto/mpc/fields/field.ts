@@ -40,7 +40,9 @@ interface Kernel {
 
 type PairOperation = "add" | "subtract" | "multiply";
 
-/** Words of a kernel's memory for the left operand; the right one and the total have eight times as many. */
+/**
+ * The size in words of the kernel's left operand. The right operand and the total are eight times as large.
+ */
 const LEFT_WORDS = 4096;
 const RIGHT_WORDS = 8 * LEFT_WORDS;
 /** Bytes of each vector per pass. Not a power of two, so that rows map to different cache sets. */
@@ -80,7 +82,7 @@ export class Field {
 		return this.#eachPair(a, b, "subtract");
 	}
 
-	/** Element by element. */
+	/** Multiplies element-wise. */
 	multiply(a: BigUint64Array, b: BigUint64Array): BigUint64Array {
 		return this.#eachPair(a, b, "multiply");
 	}
@@ -89,7 +91,7 @@ export class Field {
 		return this.#eachWith(a, factor, "multiply");
 	}
 
-	/** The same integer added to each element. */
+	/** Adds a constant to every element. */
 	addConstant(a: BigUint64Array, constant: bigint): BigUint64Array {
 		return this.#eachWith(a, constant, "add");
 	}
@@ -115,7 +117,7 @@ export class Field {
 		return this.matmul(a, ones, this.lengthOf(a) / group, group, 1);
 	}
 
-	/** a, rows x inner, times b, inner x columns. */
+	/** Multiplies a (rows x inner) by b (inner x columns). */
 	matmul(a: BigUint64Array, b: BigUint64Array, rows: number, inner: number, columns: number): BigUint64Array {
 		this.#requireLength(b, inner * columns);
 		const width = columns * this.words;
@@ -142,7 +144,8 @@ export class Field {
 	 * @throws AlthingError `crypto.bad_value` if an element is zero or not a square
 	 */
 	inverseRoots(a: BigUint64Array): BigUint64Array {
-		// p + 1 is a power of two: a^((p - 3) / 4) is a root of 1 / a, and its exponent has ones for bits.
+		// a^((p - 3) / 4) is a square root of 1 / a. Because p + 1 is a power of two, the exponent is all ones in
+		// binary.
 		const exponentBits = this.modulus.toString(2).length - 2;
 		let power = a;
 		let bits = 1;
@@ -210,12 +213,15 @@ export class Field {
 		return shares;
 	}
 
-	/** Lagrange weights: f(x) is the sum of each weight times f at its point, for f of degree below their number. */
+	/**
+	 * Returns the Lagrange weights at x. For f of degree below the number of points, f(x) is the weighted sum
+	 * of f at those points.
+	 */
 	weightsAt(x: number | bigint, points: readonly number[]): readonly bigint[] {
 		const p = this.modulus;
 		return this.#remembered(`weights ${x} ${points.join()}`, () => {
 			const differences = points.map((point) => BigInt(x) - BigInt(point));
-			// Products of all differences before and behind each point: no inverse depends on x.
+			// Prefix and suffix products of the differences avoid any inversion that depends on x.
 			const before = [1n];
 			for (const difference of differences) before.push(((before.at(-1) as bigint) * difference) % p);
 			const weights = new Array<bigint>(points.length);
@@ -359,7 +365,7 @@ export class Field {
 		return this.#each(a, (count) => kernel.shiftRight(count, shift));
 	}
 
-	/** Little-endian, 8 or 16 bytes an element. */
+	/** Encodes a vector as little-endian, with 8 or 16 bytes per element. */
 	encode(a: BigUint64Array): Uint8Array {
 		return new Uint8Array(a.slice().buffer);
 	}
@@ -386,7 +392,10 @@ export class Field {
 		return decoded;
 	}
 
-	/** Not constant in time. @param values any whole numbers, negative ones too */
+	/**
+	 * Converts integers to field elements. Not constant time.
+	 * @param values any integers, including negative ones
+	 */
 	fromIntegers(values: readonly (bigint | number)[]): BigUint64Array {
 		const elements = new BigUint64Array(values.length * this.words);
 		for (const [i, value] of values.entries()) {
@@ -397,7 +406,10 @@ export class Field {
 		return elements;
 	}
 
-	/** Not constant in time. @returns integers between -p / 2 and p / 2 */
+	/**
+	 * Converts field elements to integers. Not constant time.
+	 * @returns integers between -p / 2 and p / 2
+	 */
 	toIntegers(a: BigUint64Array): bigint[] {
 		return Array.from({ length: this.lengthOf(a) }, (_, i) => {
 			const low = a[i * this.words] as bigint;
@@ -562,7 +574,7 @@ export class Field {
 		return result;
 	}
 
-	/** Tile by tile. */
+	/** Multiplies matrices one tile at a time. */
 	#multiplyMatrices(
 		left: BigUint64Array,
 		rows: number,
@@ -615,7 +627,7 @@ export class Field {
 			);
 	}
 
-	/** This thread's kernel, made when first needed. */
+	/** Returns this thread's kernel, creating it on first use. */
 	#start(): Kernel {
 		if (this.#kernel === undefined) {
 			const kernel = wasmInstance<Kernel>(this.#source);

@@ -16,7 +16,7 @@ import { type StreamSum, WeightedStreams, type Weights } from "./weightedStreams
 import { openersOf, ZeroSummands } from "./zeroSummands.ts";
 
 const DOMAIN = "althing/pseudorandom-sharing/1";
-/** A mask hides an integer but for a probability of 2^-40. */
+/** The statistical security parameter: a mask hides an integer to within distance 2^-40. */
 export const STATISTICAL_BITS = 40;
 
 interface KnownStreams {
@@ -110,7 +110,7 @@ export class PseudorandomSharing {
 		};
 	}
 
-	/** Shares, of degree `threshold`, of uniform elements. */
+	/** Returns degree-`threshold` shares of uniformly random elements. */
 	random(length: number): BigUint64Array {
 		return this.#streams.next(length, [{ weights: this.#values }])[0];
 	}
@@ -224,7 +224,9 @@ function lowest(bits: number): bigint {
 	return (1n << BigInt(bits)) - 1n;
 }
 
-/** Values over constants: over a common denominator where that keeps the factors small. */
+/**
+ * Returns the weights values[i] / constants[i], with a common denominator if that keeps the factors small.
+ */
 function quotients(field: Field, values: readonly bigint[], constants: readonly bigint[]): Weights {
 	let denominator = 1n;
 	for (const constant of constants) {

@@ -108,12 +108,12 @@ function valueAt({ modulus }: Field, polynomial: Polynomial, x: bigint): bigint 
 	return polynomial.reduceRight((sum, coefficient) => (sum * x + coefficient) % modulus, 0n);
 }
 
-/** Monic, and zero at all points. */
+/** Returns the monic polynomial that is zero at all points. */
 function vanishing(field: Field, points: readonly bigint[]): bigint[] {
 	return points.reduce<bigint[]>((product, point) => timesLinear(field, product, point), [1n]);
 }
 
-/** Times x - point. */
+/** Multiplies by (x - point). */
 function timesLinear({ modulus }: Field, polynomial: Polynomial, point: bigint): bigint[] {
 	return [0n, ...polynomial].map((coefficient, i) => (coefficient - point * (polynomial[i] ?? 0n)) % modulus);
 }

@@ -3,15 +3,15 @@ import { type Cipheriv, createCipheriv } from "node:crypto";
 import { releaseMemory } from "../../encoding/releaseMemory.ts";
 import type { Field } from "./field.ts";
 
-/** Bytes of each stream that are held at once. */
+/** The number of bytes of each stream that are buffered at a time. */
 const STREAM_BYTES = 8 * 2016;
 /** Weights are split into digits of this size, so that many streams can be summed before reduction. */
 const DIGIT_BITS = 24n;
 
 export interface Weights {
-	/** Whole numbers, by stream. */
+	/** One integer per stream. */
 	readonly factors: readonly bigint[];
-	/** What the weighted sum is multiplied by. */
+	/** A factor applied to the whole weighted sum. */
 	readonly scale: bigint;
 }
 
@@ -65,7 +65,7 @@ export class WeightedStreams {
 	}
 }
 
-/** Factors as digits, lowest first, that keep the factor's sign. */
+/** Splits the factors into digits, lowest first. Each digit has its factor's sign. */
 function digitsOf(factors: readonly bigint[]): number[][] {
 	const digits: number[][] = [];
 	for (let rest = factors; rest.some((factor) => factor !== 0n); ) {

@@ -116,9 +116,9 @@ export class ProductRing {
 export interface ProductSizes {
 	/** {@link KeyHolder.publicKeys}. */
 	readonly keys: number;
-	/** What {@link KeyHolder.encrypt} gives. */
+	/** The output of {@link KeyHolder.encrypt}. */
 	readonly vector: number;
-	/** What {@link Multiplier.reply} gives. */
+	/** The output of {@link Multiplier.reply}. */
 	readonly reply: number;
 }
 
@@ -199,10 +199,10 @@ export class KeyHolder {
 	readonly #keys: readonly SecretKeys[];
 	readonly #sent: Stream;
 	readonly #received: Stream;
-	/** For {@link Multiplier}. */
+	/** The public keys to send to the {@link Multiplier}. */
 	readonly publicKeys: Uint8Array;
 
-	/** @param context of the session, the same on both sides */
+	/** @param context identifies the session; must match the multiplier's */
 	constructor(ring: ProductRing, context: Uint8Array) {
 		this.#ring = ring;
 		const saved: Uint8Array[] = [];
@@ -239,7 +239,7 @@ export class KeyHolder {
 	}
 
 	/**
-	 * The own shares of a reply's sums.
+	 * Decrypts a reply, and returns this party's shares of its sums.
 	 * @throws AlthingError `encryption.malformed`, `encryption.foreign_key`, `encryption.out_of_order`,
 	 *   `encryption.noise_exhausted`
 	 */
@@ -283,7 +283,10 @@ export class Multiplier {
 	readonly #sent: Stream;
 	readonly #received: Stream;
 
-	/** @param context as the holder's @throws AlthingError `encryption.malformed` */
+	/**
+	 * @param context must match the key holder's
+	 * @throws AlthingError `encryption.malformed`
+	 */
 	constructor(ring: ProductRing, context: Uint8Array, publicKeys: Uint8Array) {
 		this.#ring = ring;
 		if (publicKeys.length !== ring.sizes.keys)
@@ -302,7 +305,7 @@ export class Multiplier {
 	}
 
 	/**
-	 * @param vector of {@link KeyHolder.encrypt}
+	 * @param vector from {@link KeyHolder.encrypt}
 	 * @throws AlthingError `encryption.malformed`, `encryption.foreign_key`, `encryption.out_of_order`
 	 */
 	read(vector: Uint8Array): EncryptedFactor {
@@ -367,7 +370,10 @@ export class ProductSum {
 		this.#sums = ring.parts.map(() => undefined);
 	}
 
-	/** @param elements up to {@link SLOTS} @throws AlthingError `encryption.too_long` for more than 65,536 */
+	/**
+	 * @param elements up to {@link SLOTS}
+	 * @throws AlthingError `encryption.too_long` if the sum exceeds 65,536 products
+	 */
 	add({ ciphertexts }: EncryptedFactor, elements: BigUint64Array): void {
 		if (++this.#terms > MAX_TERMS)
 			throw new AlthingError("encryption.too_long", `A reply can sum at most ${MAX_TERMS} products.`);

@@ -19,7 +19,7 @@ export class LabelReceiver {
 	#pairs: readonly KeyPair[] = [];
 	#batches = 0;
 
-	/** @param context 32 bytes of the session, the same on both sides, never used before */
+	/** @param context a fresh 32-byte session identifier that both parties share */
 	constructor(context: Uint8Array) {
 		this.#context = context;
 	}
@@ -29,7 +29,10 @@ export class LabelReceiver {
 		return this.#offer.message;
 	}
 
-	/** @param answer of {@link LabelSender.answer} @throws AlthingError `circuits.wrong_transfer` */
+	/**
+	 * @param answer from {@link LabelSender.answer}
+	 * @throws AlthingError `circuits.wrong_transfer`
+	 */
 	accept(answer: Uint8Array): void {
 		this.#pairs = this.#offer.pairs(this.#context, answer, COLUMNS);
 	}
@@ -52,12 +55,15 @@ export class LabelSender {
 	#keys: readonly Uint8Array[] = [];
 	#batches = 0;
 
-	/** @param context as the other side's */
+	/** @param context must match the receiver's */
 	constructor(context: Uint8Array) {
 		this.#context = context;
 	}
 
-	/** @param offer of {@link LabelReceiver.offer} @throws AlthingError `circuits.wrong_transfer` */
+	/**
+	 * @param offer from {@link LabelReceiver.offer}
+	 * @throws AlthingError `circuits.wrong_transfer`
+	 */
 	answer(offer: Uint8Array): Uint8Array {
 		const bits = Uint8Array.from(
 			{ length: COLUMNS },

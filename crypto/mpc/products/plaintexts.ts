@@ -63,7 +63,7 @@ export class PlaintextScaling {
 		});
 	}
 
-	/** The first polynomial, prime by prime. */
+	/** Applies `accumulate` to the ciphertext's first polynomial, once for each prime. */
 	#each(ciphertext: Uint8Array, accumulate: (level: Level) => void): void {
 		const polynomial = bytesOf(residueKernel().polynomial);
 		for (const [i, level] of this.#levels.entries()) {

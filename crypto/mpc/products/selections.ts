@@ -94,16 +94,17 @@ export class TableReader {
 	readonly #field: Field;
 	readonly #covers: Covers;
 
-	/** @param key as for {@link TableOwner} */
+	/** @param key the same key as the {@link TableOwner}'s */
 	constructor(field: Field, key: Uint8Array) {
 		this.#field = field;
 		this.#covers = new Covers(field, key);
 	}
 
 	/**
-	 * @param labels of `bits`, place by place
-	 * @param covered of {@link TableOwner.cover}
-	 * @returns the own shares
+	 * Unmasks the selected entries.
+	 * @param labels one label for each of `bits`
+	 * @param covered from {@link TableOwner.cover}
+	 * @returns this party's shares
 	 */
 	read(
 		labels: Int32Array,
@@ -135,7 +136,7 @@ export class TableReader {
 	}
 }
 
-/** Bytes of the labels' hash key. */
+/** The size in bytes of the label hash's key. */
 export const COVER_KEY_BYTES = LABEL_BYTES;
 
 function labelsAt(labels: Int32Array, places: Int32Array, difference: Int32Array): Int32Array {

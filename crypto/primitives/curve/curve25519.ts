@@ -22,13 +22,13 @@ interface Kernel {
 	readonly scalarAt: WasmGlobal;
 	readonly pointsAt: WasmGlobal;
 	readonly mostPairs: WasmGlobal;
-	/** c - a b; rounded twice where the processor does not fuse them. */
+	/** Computes c - a b. Without fused multiply-add, the result is rounded twice. */
 	remainder(a: number, b: number, c: number): number;
 	multiply(pairs: number): void;
 	map(pairs: number): void;
 	/** Returns 0 if any input is invalid or the identity. */
 	multiplyElements(pairs: number): number;
-	/** Of 64 bytes each. */
+	/** Each input has 64 bytes. */
 	mapElements(pairs: number): void;
 }
 
@@ -133,10 +133,10 @@ export class Curve25519 {
 	}
 }
 
-/** Of Curve25519. */
+/** The base point of Curve25519. */
 const BASE_POINT = new Uint8Array(2 * POINT_BYTES);
 BASE_POINT[0] = 9;
-/** Of ristretto255 (section A.1). */
+/** The generator of ristretto255 (RFC 9496, section A.1). */
 const GENERATOR = new Uint8Array(
 	Buffer.from("e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76", "hex"),
 );

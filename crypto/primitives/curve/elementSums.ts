@@ -76,7 +76,7 @@ writeField(at.d, D);
 writeField(at.rootOfMinusOne, SQRT_M1);
 writeField(at.rootOfAMinusD, INVSQRT_A_MINUS_D);
 
-/** What {@link Arithmetic.addendOf} finds at the beginning of the module's memory. */
+/** The curve constant 2 d, which {@link Arithmetic.addendOf} expects at the start of the module's memory. */
 export const TWICE_D = new Uint8Array(wasm.memory.buffer).slice(at.twiceD, FIELD_BYTES);
 const NEUTRAL = decodeAddend(new Uint8Array(ELEMENT_BYTES)) as Addend;
 
@@ -153,7 +153,10 @@ function addUp(scalars: readonly bigint[], addends: readonly Addend[]): boolean 
 	return true;
 }
 
-/** @param elements how many there are @throws AlthingError `crypto.bad_length`, `crypto.bad_value` */
+/**
+ * @param elements the number of elements
+ * @throws AlthingError `crypto.bad_length`, `crypto.bad_value`
+ */
 export function requireScalars(scalars: readonly bigint[], elements: number): void {
 	if (scalars.length !== elements)
 		throw new AlthingError(
@@ -202,7 +205,7 @@ export function writeDigits(
 	}
 }
 
-/** RFC 9496, section 4.3.2, of the point at `at.x`. */
+/** Encodes the point at `at.x` (RFC 9496, section 4.3.2). */
 function encodePoint(): Element {
 	const { x, y, z, t, u1, u2, root, a, b, s, v } = at;
 	wasm.add(a, z, y);
@@ -234,8 +237,9 @@ function encodePoint(): Element {
 }
 
 /**
- * 1 / sqrt(v), the even root, or 1 / sqrt(i v) where v is no square (RFC 9496, section 4.2); zero for zero.
- * @returns whether v is a square other than zero
+ * Computes the even root 1 / sqrt(v), or 1 / sqrt(i v) if v is not a square (RFC 9496, section 4.2). Zero
+ * maps to zero.
+ * @returns whether v is a nonzero square
  */
 function invertRoot(to: number, v: number): boolean {
 	const { power } = at;
@@ -255,7 +259,7 @@ function invertRoot(to: number, v: number): boolean {
 	return flipped || check === 1n;
 }
 
-/** To the power of (p - 5) / 8 = 4 (2^250 - 1) + 1, in place. */
+/** Raises `base` to the power (p - 5) / 8 = 4 (2^250 - 1) + 1, in place. */
 function raise(base: number, ones: number, more: number): void {
 	copyField(ones, base);
 	let count = 1;
@@ -289,7 +293,7 @@ function writeField(to: number, value: bigint): void {
 	}
 }
 
-/** From 0 and below p. */
+/** Reads a field element, reduced to [0, p). */
 function readField(from: number): bigint {
 	const limbs = new Int32Array(wasm.memory.buffer, from, 10);
 	let value = 0n;
@@ -299,7 +303,7 @@ function readField(from: number): bigint {
 	return value < 0n ? value + P : value;
 }
 
-/** Of a value and its negative, takes the one that is not "negative" (RFC 9496, section 3.1). */
+/** Replaces a value with its absolute value, as defined in RFC 9496, section 3.1. */
 function makeEven(of: number): void {
 	const value = readField(of);
 	if (isOdd(value)) writeField(of, P - value);

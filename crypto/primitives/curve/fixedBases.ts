@@ -38,7 +38,7 @@ export class FixedBases {
 	}
 
 	/**
-	 * @param scalars one for each element, from 0 and below the group's order
+	 * @param scalars one per element, in [0, l)
 	 * @throws AlthingError `crypto.bad_length`, `crypto.bad_value`
 	 */
 	sum(scalars: readonly bigint[]): Addend {
@@ -56,7 +56,10 @@ export class FixedBases {
 	}
 }
 
-/** A module whose memory has every element 2^(9 k) times, for every place k of a digit, the highest first. */
+/**
+ * Returns a kernel instance whose memory holds every base times 2^(9 k), for each digit position k, highest
+ * first.
+ */
 function tableOf(addends: readonly Addend[]): Arithmetic {
 	const wasm = wasmInstance<Arithmetic>(EDWARDS25519_KERNEL);
 	const count = addends.length;

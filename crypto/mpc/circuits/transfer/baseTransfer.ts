@@ -35,8 +35,9 @@ export class KeyOffer {
 	}
 
 	/**
-	 * @param context of the session, the same on both sides
-	 * @param answer of {@link chooseKeys}
+	 * Returns both keys of each pair.
+	 * @param context identifies the session; must match the receiver's
+	 * @param answer from {@link chooseKeys}
 	 * @throws AlthingError `circuits.wrong_transfer`
 	 */
 	pairs(context: Uint8Array, answer: Uint8Array, count: number): KeyPair[] {

@@ -20,10 +20,10 @@ import { rowsFromColumns } from "./transposition.ts";
 /** The number of base OTs, which equals the bits in a label. */
 export const COLUMNS = 128;
 
-/** 32-bit words of a hash, and of what masks it. */
+/** The size of a column's hash, and of its mask, in 32-bit words. */
 const HASH_WORDS = 4;
 
-/** 32-bit words of a column: a bit for each row, and the mask. */
+/** Returns a column's size in 32-bit words: one bit per row, plus the mask. */
 function columnWords(count: number): number {
 	return Math.ceil(count / 32) + HASH_WORDS;
 }
@@ -45,7 +45,7 @@ export function receiveLabels(
 	choices: Uint8Array,
 ): { readonly message: Uint8Array; readonly labels: Int32Array } {
 	const words = columnWords(choices.length);
-	// Rows without a choice have a random bit.
+	// Padding rows get random bits.
 	const bits = new Int32Array(randomBytes(4 * words).buffer);
 	for (let i = 0; i < choices.length; i++)
 		bits[i >> 5] = ((bits[i >> 5] as number) & ~(1 << (i & 31))) | ((choices[i] as number) << (i & 31));
