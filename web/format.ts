@@ -62,7 +62,7 @@ export function formatRelative(at: string | number, nowMs: number): string {
 	return seconds < 0 ? `${span} ago` : `in ${span}`;
 }
 
-/** An identifier as words: `privacy_officer` is `Privacy officer`. */
+/** Formats an identifier as words: `privacy_officer` becomes `Privacy officer`. */
 export function formatWords(identifier: string): string {
 	return identifier.replaceAll(/[_-]/g, " ").replace(/^./, (first) => first.toUpperCase());
 }

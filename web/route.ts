@@ -32,7 +32,7 @@ function decode(segment: string): string {
 	try {
 		return decodeURIComponent(segment);
 	} catch {
-		// Typed by hand, with a stray percent sign.
+		// A hand-typed address may contain a stray percent sign.
 		return segment;
 	}
 }

@@ -54,7 +54,7 @@ function roomFor(size: number): Uint8Array {
 	return rooms[size];
 }
 
-/** A short string costs a third of what a buffer of its own does. */
+/** Reads the digest as a string, which costs a third as much as allocating a buffer. */
 function digest(data: Uint8Array): Uint8Array {
 	const known = data.length >= LARGE_BYTES ? rememberedHash(data) : undefined;
 	if (known !== undefined) return known;
@@ -64,7 +64,7 @@ function digest(data: Uint8Array): Uint8Array {
 	return bytes;
 }
 
-/** One call on joined bytes is several times as fast as one for each short field. */
+/** Joins the parts, because one hash call is several times faster than one call per short field. */
 function concatenated(parts: readonly Uint8Array[]): Uint8Array {
 	let size = 0;
 	for (const part of parts) size += part.length;
@@ -80,10 +80,9 @@ function concatenated(parts: readonly Uint8Array[]): Uint8Array {
 const TYPE = { domain: 0, bytes: 1, text: 2, integer: 3 } as const;
 
 /**
- * SHA-256 over a domain and fields, each prefixed by its type (1 byte) and its length
- * (8 bytes, big-endian): injective, so no two different lists hash alike by shifting
- * bytes between neighbours, and hashes of different purposes never collide.
- * Text is UTF-8; numbers are integers, 8 bytes two's complement.
+ * Returns the SHA-256 of a domain and fields, each prefixed by its type (1 byte) and length (8 bytes,
+ * big-endian). The encoding is injective, so moving bytes between fields or changing the domain changes the
+ * hash input. Text is UTF-8, and numbers are 8-byte two's complement integers.
  * @throws AlthingError `crypto.bad_field` for a number that is not a safe integer
  */
 export function hashFields(domain: string, ...fields: (Uint8Array | string | number)[]): Uint8Array {
@@ -135,7 +134,7 @@ const DIGEST_BYTES = 32;
 const PREFIX_BYTES = 9;
 const INTEGER_BYTES = 8;
 
-/** Domains are few and the same again and again. */
+/** A cache of encoded domains. A few domains are used repeatedly. */
 const domainFields = new Map<string, Uint8Array>();
 const KNOWN_DOMAINS = 256;
 

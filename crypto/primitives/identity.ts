@@ -26,7 +26,7 @@ import { randomBytes } from "./random.ts";
 /** Text form of a libp2p Ed25519 peer id, `12D3KooW...`. */
 export type PeerId = string;
 
-/** Signs as one peer; the private key stays inside. */
+/** Signs on behalf of one peer without exposing the private key. */
 export interface SigningKey {
 	readonly peer: PeerId;
 	/** Ed25519 signature, 64 bytes, deterministic. */
@@ -42,7 +42,7 @@ const PEER_ID_PREFIX = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20);
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 const SPKI_PREFIX = Buffer.from("302a300506032b6570032100", "hex");
 
-/** Parsed keys kept; a federation has at most a few hundred members. */
+/** The size of the key cache. A federation has at most a few hundred members. */
 const CACHED_KEYS = 2048;
 const verifyingKeys = new Map<PeerId, KeyObject>();
 
@@ -70,8 +70,8 @@ export function signingKeyFromSeed(seed: Uint8Array): SigningKey {
 }
 
 /**
- * The raw 32-byte Ed25519 public key inside a peer id.
- * @throws AlthingError `crypto.bad_peer_id` for anything but the canonical text of a sound key
+ * Extracts the raw 32-byte Ed25519 public key from a peer ID.
+ * @throws AlthingError `crypto.bad_peer_id` unless the ID is canonical and its key is not of small order
  */
 export function publicKeyOf(peer: PeerId): Uint8Array {
 	const key = soundKeyIn(peer);
@@ -111,8 +111,8 @@ export function verifySignature(peer: PeerId, message: Uint8Array, signature: Ui
 }
 
 /**
- * True when each of these signed the message.
- * @param signatures one for each signer, one after another, 64 bytes each
+ * Whether all signers signed the message.
+ * @param signatures concatenated, 64 bytes per signer
  */
 export function verifySignatures(
 	message: Uint8Array,

@@ -83,7 +83,7 @@ const LOW_ORDER = new Set([
 ]);
 const LOW_ORDER_STARTS = new Set([...LOW_ORDER].map((u) => Number.parseInt(u.slice(0, 2), 16)));
 
-/** True for a public key that {@link agree} refuses whatever the own secret. */
+/** Whether {@link agree} would reject this public key for every secret. */
 export function isLowOrder(publicKey: Uint8Array): boolean {
 	if (!LOW_ORDER_STARTS.has(publicKey[0] ?? 0)) return false;
 	const u = new Uint8Array(publicKey);
@@ -113,7 +113,7 @@ export function deriveKey(
 			"crypto.bad_length",
 			`The HKDF info string can have at most ${MAX_INFO_BYTES} bytes.`,
 		);
-	// Node takes a KeyObject faster than bytes, even counting its creation.
+	// Creating and passing a KeyObject is faster than passing raw bytes.
 	return new Uint8Array(hkdfSync("sha256", createSecretKey(secret), salt, info, lengthBytes));
 }
 
@@ -128,7 +128,7 @@ function publicKeyObject(raw: Uint8Array): KeyObject {
 	const name = toHex(raw);
 	const known = publicKeyObjects.get(name);
 	if (known !== undefined) return known;
-	// As JWK: OpenSSL takes several times as long to find its decoder for DER.
+	// OpenSSL imports a JWK several times faster than DER.
 	const x = Buffer.from(raw).toString("base64url");
 	const key = createPublicKey({ key: { kty: "OKP", crv: "X25519", x }, format: "jwk" });
 	if (publicKeyObjects.size >= CACHED_KEYS) publicKeyObjects.clear();

@@ -12,7 +12,7 @@ const LEAF = Uint8Array.of(0);
 const NODE = Uint8Array.of(1);
 
 export interface MerkleTree {
-	/** 32 bytes; SHA-256 of nothing for no leaves. */
+	/** 32 bytes. An empty tree's root is the SHA-256 of the empty string. */
 	readonly root: Uint8Array;
 	/**
 	 * Returns the inclusion proof: concatenated 32-byte sibling hashes from leaf to root.
@@ -21,24 +21,24 @@ export interface MerkleTree {
 	 */
 	proof(index: number, room?: Uint8Array): Uint8Array;
 	/**
-	 * The hash over leaves `from` to `to - 1`, which must be a whole subtree: `from` a multiple of the
-	 * smallest power of two that is at least their number, `to` that far on or the end.
+	 * Returns the hash of the subtree over leaves `from` to `to - 1`. With w as the number of leaves rounded up
+	 * to a power of two, `from` must be a multiple of w, and `to` must be `from + w` or the tree's size.
 	 */
 	node(from: number, to: number): Uint8Array;
 }
 
 /**
- * Hashes all leaves once; use it when more than one proof is wanted.
- * @param given whether `leaves` are their data or their hashes already ({@link leafHash})
+ * Builds a tree that can produce many proofs without rehashing.
+ * @param given whether `leaves` are data or already hashed with {@link leafHash}
  */
 export function merkleTree(leaves: readonly Uint8Array[], given: "data" | "hashed" = "data"): MerkleTree {
 	return treeOfHashes(given === "data" ? hashesOfLeaves(leaves) : columnOf(leaves, HASH_BYTES).bytes);
 }
 
-/** @param hashes of the leaves ({@link leafHash}), one behind the other; not to be changed afterwards */
+/** @param hashes the concatenated leaf hashes ({@link leafHash}), which must not be modified afterward */
 export function treeOfHashes(hashes: Uint8Array): MerkleTree {
-	// Level by level with an odd last node carried up unchanged is the tree of RFC 6962. A level is one piece
-	// of memory: a cohort's trees have hundreds of thousands of nodes.
+	// Hashing level by level, and carrying an odd last node up unchanged, yields the tree of RFC 6962. Each
+	// level is one array, because a cohort's trees have hundreds of thousands of nodes.
 	const size = hashes.length / HASH_BYTES;
 	const levels = [hashes];
 	for (let level = hashes; level.length > HASH_BYTES; ) {
@@ -86,7 +86,7 @@ function levelAbove(level: Uint8Array): Uint8Array {
 	return above;
 }
 
-/** {@link leafHash} of each, one behind the other. */
+/** Returns the concatenated {@link leafHash} of every leaf. */
 export function hashesOfLeaves(leaves: readonly Uint8Array[]): Uint8Array {
 	return columnOf(leaves.map(leafHash), HASH_BYTES).bytes;
 }

@@ -9,8 +9,8 @@ import { type MerkleTree, nodeHash } from "./merkle.ts";
 const HASH_BYTES = 32;
 
 /**
- * The hashes a verifier needs besides the leaves at `indices`.
- * @param size leaves of the tree
+ * Returns the hashes that a verifier needs in addition to the leaves at `indices`.
+ * @param size the number of leaves in the tree
  * @throws RangeError for an index out of range
  */
 export function subsetProof(tree: MerkleTree, size: number, indices: readonly number[]): Uint8Array[] {
@@ -22,9 +22,9 @@ export function subsetProof(tree: MerkleTree, size: number, indices: readonly nu
 }
 
 /**
- * True when these are the leaf hashes at these places of a tree of `size` leaves with this root. Never throws.
+ * Verifies a multiproof for a tree of `size` leaves. Never throws.
  * @param indices ascending
- * @param hashes one for each, one behind the other
+ * @param hashes the concatenated leaf hashes, one per index
  */
 export function verifySubset(
 	root: Uint8Array,
@@ -50,12 +50,15 @@ export function verifySubset(
 	return equalBytes(hashOf(0, size), root);
 }
 
-/** The first leaf of the right subtree: the left one holds the largest power of two below the whole (RFC 6962). */
+/**
+ * Returns the first leaf of the right subtree. The left subtree's size is the largest power of two below the
+ * total (RFC 6962).
+ */
 function middleOf(from: number, to: number): number {
 	return from + 2 ** (Math.ceil(Math.log2(to - from)) - 1);
 }
 
-/** The largest subtrees without any of these leaves, left to right: their first leaf, and the one behind their last. */
+/** Returns the maximal subtrees that contain none of these leaves, left to right, as half-open ranges. */
 function gapsOf(size: number, sorted: readonly number[]): [from: number, to: number][] {
 	const gaps: [number, number][] = [];
 	let next = 0;

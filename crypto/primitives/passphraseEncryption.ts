@@ -23,7 +23,7 @@ export interface PassphraseCost {
 /** 64 MiB, 3 passes, 4 lanes: the second recommendation of RFC 9106 section 4. */
 export const PASSPHRASE_COST: PassphraseCost = { memoryKiB: 64 * 1024, passes: 3, lanes: 4 };
 
-/** Fast and weak: for tests, which must pass it by name. */
+/** Fast but weak parameters. Tests must request them explicitly. */
 export const WEAK_PASSPHRASE_COST_FOR_TESTS: PassphraseCost = { memoryKiB: 256, passes: 1, lanes: 1 };
 
 /** A header that exceeds these limits is treated as a resource exhaustion attack. */

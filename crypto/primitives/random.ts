@@ -6,6 +6,6 @@ import { randomFillSync } from "node:crypto";
  * @param length number of bytes, a non-negative integer
  */
 export function randomBytes(length: number): Uint8Array {
-	// A plain array of its own, never a slice of Node's shared Buffer pool.
+	// Use a separate array, never a slice of Node's shared Buffer pool.
 	return randomFillSync(new Uint8Array(length));
 }

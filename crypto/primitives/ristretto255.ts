@@ -33,7 +33,7 @@ export function randomScalar(): Scalar {
 	return sodium.crypto_core_ristretto255_scalar_random();
 }
 
-/** @param value a public integer from 0 */
+/** @param value a public non-negative integer */
 export function scalarOf(value: number | bigint): Scalar {
 	const scalar = new Uint8Array(SCALAR_BYTES);
 	let rest = BigInt(value) % ORDER;
@@ -122,7 +122,7 @@ export function subtractElements(a: Element, b: Element): Element {
 	return sodium.crypto_core_ristretto255_sub(a, b);
 }
 
-/** Overwrites a secret that is not needed any more. */
+/** Overwrites a secret with zeros. */
 export function erase(secret: Uint8Array): void {
 	sodium.memzero(secret);
 }

@@ -31,7 +31,7 @@ export class SipHash {
 		let w3 = k3 ^ 0x74656462;
 		const { length } = words;
 		const last = length >>> 1;
-		// Pairs of words, then what is left with the length in bytes, then nothing, for the end.
+		// Process the pairs of words, then the remainder with the byte length, then the finalization.
 		for (let pair = 0; pair <= last + 1; pair++) {
 			let low = 0;
 			let high = 0;

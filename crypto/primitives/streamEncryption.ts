@@ -43,7 +43,7 @@ interface Chunk {
 	readonly isLast: boolean;
 }
 
-/** Pieces of one size; the last may be shorter, or empty when there is nothing at all. */
+/** Splits a stream into chunks of equal size. The last may be shorter, and is empty for an empty stream. */
 async function* chunksOf(data: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Chunk, void, void> {
 	let [number, used] = [0, 0];
 	let chunk = new Uint8Array(size);

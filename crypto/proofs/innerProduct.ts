@@ -18,7 +18,7 @@ export interface InnerProductProof {
 	readonly right: readonly bigint[];
 }
 
-/** A further halving would spare few bytes, and costs as much as the first one. */
+/** Folding stops at this length, because another round would save few bytes and cost as much as the first. */
 export const REMAINING_VALUES = 4;
 
 /** Vectors of the same length, a power of two. */
@@ -80,13 +80,13 @@ export function proveInnerProduct(transcript: Transcript, vectors: Vectors): Inn
  */
 export interface Weights {
 	readonly left: readonly bigint[];
-	/** Before the scales of the right bases. */
+	/** These do not include the right generators' scale factors. */
 	readonly right: readonly bigint[];
 	/** The scalars for each round's two elements. */
 	readonly halvings: readonly (readonly [bigint, bigint])[];
 }
 
-/** @param transcript as the prover's */
+/** @param transcript must be in the same state as the prover's */
 export function innerProductWeights(transcript: Transcript, proof: InnerProductProof): Weights {
 	const challenges = proof.halvings.map((pair) => challengeOf(transcript, pair));
 	const inverted = inverses(challenges);

@@ -55,10 +55,10 @@ export interface Statement {
 /** The numbers of elements and scalars at the start of a proof. */
 const ELEMENTS = 4;
 const OPENED = 3;
-/** Positions of the smallest proof. */
+/** The minimum number of positions in a proof. */
 const MIN_POSITIONS = REMAINING_VALUES;
 
-/** @param positions a power of two from {@link MIN_POSITIONS} on */
+/** @param positions a power of two, at least {@link MIN_POSITIONS} */
 export function quadraticProofBytes(positions: number): number {
 	const halvings = Math.log2(positions / REMAINING_VALUES);
 	return (OPENED + 2 * REMAINING_VALUES) * SCALAR_BYTES + (ELEMENTS + 2 * halvings) * ELEMENT_BYTES;
@@ -87,7 +87,8 @@ export function proveQuadratic({ transcript, relation }: Statement, secrets: Sec
 
 	const { left, right } = shiftedVectors(secrets, factor, equations, scales);
 	const rightMask = random.right.map((mask, i) => (mask * (equations.products[i] as bigint)) % ORDER);
-	// (left + x mask)(right + x mask') in powers of x; the lowest is known to follow from the equations.
+	// The coefficients of x and x^2 in (left + x mask)(right + x mask'). The constant term follows from the
+	// equations.
 	const first = (innerProduct(left, rightMask) + innerProduct(random.left, right)) % ORDER;
 	const second = innerProduct(random.left, rightMask);
 	const commitValue = (value: bigint, blinding: bigint) =>

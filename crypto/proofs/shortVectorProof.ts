@@ -63,9 +63,9 @@ const HIDING = REST + LIMIT_BITS;
 export const SHORT_VECTOR_PROOF_BYTES = SUMS * SUM_BYTES + quadraticProofBytes(POSITIONS);
 
 /**
- * @param opening of the commitment: 16 values, negative or not, below 2^(modulusBits + 16), and what blinds them
+ * @param opening the commitment's blinding factor and its 16 signed values, each below 2^(modulusBits + 16)
  * @returns {@link SHORT_VECTOR_PROOF_BYTES} bytes
- * @throws AlthingError `crypto.bad_value` if the vector is too long
+ * @throws AlthingError `crypto.bad_value` if the vector exceeds the norm bound
  */
 export function proveShortVector(
 	statement: ShortVectorStatement,
@@ -155,7 +155,7 @@ function quadraticStatement(
 				left[i]! += value;
 				left[RESIDUES + i]! -= value * factor;
 				left[MULTIPLES + i]! -= value * factor * modulus;
-				// Both sides hold the residue: their product is its square.
+				// The left and right values both equal the residue, so their product is its square.
 				const same = relation.equation();
 				left[RESIDUES + i]! += same;
 				right[RESIDUES + i]! -= same;

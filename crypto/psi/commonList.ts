@@ -18,7 +18,7 @@ export function commonList(names: Uint8Array): Uint8Array {
 	return list;
 }
 
-/** Whether these bytes are such a list. */
+/** Whether the bytes have a valid length for a {@link commonList}. */
 export function isCommonList({ length }: Uint8Array): boolean {
 	return length >= KEY_BYTES && (length - KEY_BYTES) % TAG_BYTES === 0;
 }

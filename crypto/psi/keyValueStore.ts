@@ -130,7 +130,7 @@ function addPlaces(
 
 /** The system in echelon form. A pivot cell and the selected later cells of its band XOR to the value. */
 interface Equations {
-	/** {@link WORDS} for each place; all zero where it has no equation. */
+	/** {@link WORDS} words per cell, all zero if the cell has no equation. */
 	readonly bands: Int32Array;
 	readonly values: Int32Array;
 }
@@ -215,7 +215,7 @@ function insert(
 function fillIn(table: Int32Array, { bands, values }: Equations): void {
 	for (let at = table.length - WORDS; at >= 0; at -= WORDS) {
 		if (bands[at] === 0) continue;
-		// The place itself is the first of its band.
+		// Exclude the pivot cell itself, which is the first of its band.
 		bands[at] = (bands[at] as number) & ~1;
 		table.set(values.subarray(at, at + WORDS), at);
 		addPlaces(table, at / WORDS, bands, at, table, at);

@@ -9,7 +9,10 @@ import { HASH_BYTES } from "./keyHash.ts";
 /** The size of a value, and of a name: the first half of a match key's hash. */
 export const VALUE_BYTES = 16;
 
-/** @param hashes of keys, 32 bytes each @returns {@link VALUE_BYTES} of each */
+/**
+ * Truncates key hashes to names of {@link VALUE_BYTES} each.
+ * @param hashes 32 bytes each
+ */
 export function namesOf(hashes: Uint8Array): Uint8Array {
 	const names = new Uint8Array(hashes.length / 2);
 	for (let from = 0, to = 0; from < hashes.length; from += HASH_BYTES, to += VALUE_BYTES)
@@ -30,7 +33,10 @@ export function keyedSums(secrets: readonly Uint8Array[], names: Uint8Array): Ui
 	return sums;
 }
 
-/** Exclusive or, in place. @throws AlthingError `crypto.bad_value` for another number of bytes */
+/**
+ * XORs `summands` into `sums` in place.
+ * @throws AlthingError `crypto.bad_value` if their lengths differ
+ */
 export function addTo(sums: Uint8Array, summands: Uint8Array): void {
 	if (sums.length !== summands.length)
 		throw new AlthingError("crypto.bad_value", `${summands.length} bytes cannot be added to ${sums.length}.`);

@@ -42,10 +42,11 @@ export function setsWithKeys({ holders, fewest }: Threshold): readonly (readonly
 }
 
 /**
- * A holder's share for each name.
- * @param keys of the sets that it is in, in the order of {@link setsWithKeys}; 32 bytes, of one session alone
+ * Returns a holder's share for each name.
+ * @param keys the 32-byte keys of the holder's sets, in the order of {@link setsWithKeys}; never reuse them
+ *   across sessions
  * @param names `VALUE_BYTES` each
- * @throws AlthingError `crypto.bad_value` for another number of keys
+ * @throws AlthingError `crypto.bad_value` for the wrong number of keys
  */
 export function thresholdShares(
 	place: number,

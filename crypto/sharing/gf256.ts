@@ -25,11 +25,11 @@ export function multiplyByPublic(word: number, publicElement: number): number {
 }
 
 /**
- * Evaluates polynomials side by side at public points, by Horner's rule.
+ * Evaluates several polynomials in parallel at public points, by Horner's rule.
  * @param coefficients `degree + 1` rows of `width` words, lowest degree first; at most 255 rows
- * @param width words of a row: a multiple of 4, at most 32
+ * @param width the words per row: a multiple of 4, at most 32
  * @param x the first point, 1 to 255
- * @param points how many: x and those that follow it
+ * @param points the number of consecutive points, starting at x
  * @returns `width` words for each point: the values of 4 x width polynomials
  */
 export function evaluate(

@@ -46,7 +46,7 @@ export const PART_SALT_BYTES = 16;
 export const SHARE_SALT_BYTES = 3 * PART_SALT_BYTES;
 const PLAIN_SHARE_BYTES = SHARE_BYTES + SHARE_SALT_BYTES;
 export const SEALED_SHARE_BYTES = PLAIN_SHARE_BYTES + AEAD_TAG_BYTES;
-/** A leaf's hash, which is all that is public of a share. */
+/** The size of a leaf hash, which is the public commitment to a share. */
 export const SHARE_LEAF_BYTES = 32;
 export const MAX_HOLDERS = 255;
 /** The maximum length of a Merkle path in the {@link sharingTree}. */
@@ -58,7 +58,7 @@ const PART_BYTES = 32;
 const SHARE_WORDS = SHARE_BYTES / 4;
 const CHECK_WORDS = CHECKS / 4;
 
-/** Which secret: bytes 0-31 (self seed) or 32-63 (mask-key secret). */
+/** One of the two shared secrets: bytes 0-31 (the self seed) or 32-63 (the mask-key secret). */
 export type SharedPart = "seed" | "maskKey";
 
 export interface DealtShare {
@@ -103,7 +103,10 @@ export function dealShares(request: {
 	readonly context: Uint8Array;
 	readonly seedCommitment: Uint8Array;
 	readonly random: (length: number) => Uint8Array;
-	/** Encrypts each holder's share and salts, a row for each, to {@link SEALED_SHARE_BYTES}; zeros for one that gets none. */
+	/**
+	 * Encrypts each holder's row of share and salts to {@link SEALED_SHARE_BYTES}, or to zeros if the holder
+	 * gets no share.
+	 */
 	readonly seal: (plain: Column) => Uint8Array;
 }): DealtSharing {
 	const { secret, holders, threshold, context, seedCommitment, random, seal } = request;
@@ -224,7 +227,7 @@ export interface UnsealedShare extends SharingClaim {
 	readonly committed: CommittedShare;
 }
 
-/** {@link checkShare} for each. */
+/** Like {@link checkShare}, for a batch of decrypted shares. */
 export function checkUnsealed(claims: readonly UnsealedShare[]): boolean[] {
 	return claims.map((claim) => {
 		const { context, seedCommitment, index, share, salt, committed } = claim;

@@ -25,7 +25,7 @@ import { erasePolynomial, evaluate, polynomialOf } from "./polynomial.ts";
 
 export interface Dealt {
 	readonly commitments: Commitments;
-	/** Secret, lowest first: for the proof of possession, and to be erased after it. */
+	/** The secret coefficients, lowest first. Erase them after creating the proof of possession. */
 	readonly coefficients: Readonly<Record<Purpose, readonly Scalar[]>>;
 	/** The values of each holder, in order: the first has index 1. */
 	readonly values: readonly SecretValues[];

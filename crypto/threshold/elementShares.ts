@@ -32,7 +32,7 @@ export interface MultiplicationContext {
 	readonly keyset: Keyset;
 	readonly purpose: Exclude<Purpose, "signing">;
 	readonly element: Element;
-	/** 32 bytes that name the occasion. */
+	/** 32 bytes that identify this use of the key. */
 	readonly context: Uint8Array;
 }
 

@@ -104,9 +104,9 @@ export const RISTRETTO255: Group = {
 };
 
 /**
- * The value of a polynomial in the exponent, by Horner's rule.
+ * Evaluates a polynomial in the exponent, by Horner's rule.
  * @param coefficients lowest first
- * @param at a holder's index: a small integer, which takes a few additions a coefficient instead of hundreds
+ * @param at a holder's index, which is small enough to need only a few additions per coefficient
  */
 export function evaluateCommitments(group: Group, coefficients: readonly Point[], at: number): Point {
 	let value = group.zero;

@@ -96,7 +96,7 @@ export function copyOf(values: SecretValues): SecretValues {
 	return forEachPurpose((purpose) => values[purpose].slice());
 }
 
-/** Decoded once for each list, since checks ask for many values of one polynomial. */
+/** Caches decoded commitments, because verification evaluates one polynomial at many points. */
 const decodedCommitments = new WeakMap<readonly Element[], readonly Point[]>();
 
 function decoded(purpose: Purpose, commitments: readonly Element[]): readonly Point[] {

@@ -58,7 +58,7 @@ export function evaluate(polynomial: Polynomial, at: number): Scalar {
 	return scalar;
 }
 
-/** value = value * factor + summand, at most 2^262: the highest limb takes what is above. */
+/** Computes value = value * factor + summand, which is at most 2^262. The top limb absorbs the overflow. */
 function multiplyAndAdd(value: Int32Array, factor: number, summand: Int32Array): void {
 	let carry = 0;
 	for (let i = 0; i < LIMBS - 1; i++) {
@@ -85,7 +85,7 @@ function reduce(value: Int32Array): void {
 	value[LIMBS - 1]! += ORDER_LIMBS[LIMBS - 1]! + carry;
 }
 
-/** Two limbs are five bytes; the last one has the two bytes that are left. */
+/** Each pair of limbs takes five bytes, and the last limb takes the remaining two. */
 function toLimbs(scalar: Scalar): Int32Array {
 	const limbs = new Int32Array(LIMBS);
 	for (let pair = 0; pair < 6; pair++) {
@@ -117,9 +117,9 @@ function limbsOfPublic(value: bigint): Int32Array {
 }
 
 /**
- * Lagrange's weights: the value at `at` of a polynomial of degree below `indices.length` is the sum of its values at
- * the indices, each times its weight. All public.
- * @throws AlthingError `crypto.bad_value` for an index that is named twice
+ * Returns the Lagrange weights that interpolate a polynomial of degree below `indices.length` at `at`. All
+ * inputs must be public.
+ * @throws AlthingError `crypto.bad_value` for a duplicate index
  */
 export function weightsAt(at: number, indices: readonly number[]): Scalar[] {
 	if (new Set(indices).size !== indices.length)

@@ -84,7 +84,10 @@ export function isSplitOf(
 	}
 }
 
-/** Whether a piece is what its sender committed to. @param place of the receiver among the helpers, from 0 */
+/**
+ * Whether a piece matches its sender's commitment.
+ * @param place the receiver's zero-based index among the helpers
+ */
 export function isPiece(commitments: Commitments, place: number, piece: SecretValues): boolean {
 	try {
 		return PURPOSES.every((purpose) =>

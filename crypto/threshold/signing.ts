@@ -131,8 +131,9 @@ export function isNonceCommitment({ hiding, binding }: Pick<NonceCommitment, "hi
 }
 
 /**
- * The signature, 64 bytes, or the indices of the signers whose parts are missing or wrong.
- * @param shares by signer's index, one for each commitment
+ * Combines shares into a 64-byte signature, or returns the indices of the signers whose shares are missing or
+ * invalid.
+ * @param shares by signer index, one for each commitment
  * @throws AlthingError `threshold.bad_commitments`
  */
 export function combineSignature(
@@ -156,7 +157,7 @@ export function combineSignature(
 }
 
 interface Preparation {
-	/** R: the sum of all commitments, each binding one times its factor. */
+	/** R, the sum of all hiding commitments and of all binding commitments times their factors. */
 	readonly commitment: Element;
 	readonly factorOf: (index: number) => Scalar;
 	/** The signer's Lagrange weight. */

@@ -2,7 +2,7 @@
 import { type ComponentChildren, cloneElement, type VNode } from "preact";
 import { useId } from "preact/hooks";
 
-/** Ties a label, and a hint or an error, to one `input`, `select` or `textarea`. */
+/** Associates a label, and a hint or an error, with one `input`, `select` or `textarea`. */
 export function Field(props: {
 	readonly label: string;
 	readonly hint?: ComponentChildren;

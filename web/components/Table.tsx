@@ -26,7 +26,7 @@ interface Sort {
 }
 
 interface TableProps<Row> {
-	/** For screen readers; unique on its page. */
+	/** The accessible name, which must be unique on the page. */
 	readonly label: string;
 	readonly rows: readonly Row[];
 	readonly columns: readonly Column<Row>[];
@@ -36,7 +36,7 @@ interface TableProps<Row> {
 	/** Whether to show a filter box. Default: with more than ten rows. */
 	readonly filterable?: boolean;
 	readonly pageSize?: number;
-	/** Shown where there are no rows. */
+	/** Shown when there are no rows. */
 	readonly empty?: ComponentChildren;
 	/** More controls beside the filter. */
 	readonly tools?: ComponentChildren;

@@ -22,7 +22,7 @@ export function ToneIcon({ tone }: { readonly tone: Tone }) {
 	);
 }
 
-/** A state in a word or two. */
+/** A short status label. */
 export function Status({ tone, children }: { readonly tone: Tone; readonly children: ComponentChildren }) {
 	return (
 		<span class={`status ${tone}`}>
@@ -34,7 +34,7 @@ export function Status({ tone, children }: { readonly tone: Tone; readonly child
 
 /** Shows how much of a limit is used, as a bar and as text. */
 export function Meter(props: {
-	/** For screen readers. */
+	/** The accessible name. */
 	readonly label: string;
 	readonly value: number;
 	readonly max: number;

@@ -17,7 +17,7 @@ import { Overview } from "./overview/Overview.tsx";
 import { Requests } from "./requests/Requests.tsx";
 
 export interface PageEntry {
-	/** First segment of its address; the view gets the rest. */
+	/** The first segment of the page's address. The view receives the rest. */
 	readonly path: string;
 	readonly title: string;
 	/** The page is offered only to roles that may call this method. */

@@ -1,4 +1,4 @@
-/** Calls of the admin RPC: `const { jobs } = await call("job.list", {})`. */
+/** The admin RPC client: `const { jobs } = await call("job.list", {})`. */
 import { RpcError } from "./error.ts";
 import { endSession, session } from "./session.ts";
 import type { MethodName, ParamsOf, ProblemDocument, ResultOf } from "./types.ts";

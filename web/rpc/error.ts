@@ -4,7 +4,7 @@ import type { ProblemDocument } from "./types.ts";
 /** An error from the node, with the code, message and facts of its problem document. */
 export class RpcError extends Error {
 	readonly code: string;
-	/** HTTP status; 0 where the node did not answer. */
+	/** The HTTP status, or 0 if the node did not respond. */
 	readonly status: number;
 	readonly facts: Readonly<Record<string, unknown>>;
 

@@ -22,7 +22,7 @@ export interface Query<T> {
 	readonly refetch: () => void;
 }
 
-/** When to refetch a query, in addition to after missed events, a reconnection or any action. */
+/** Extra triggers for refetching a query. Missed events, reconnections and user actions also trigger it. */
 interface Liveness {
 	/** Event type prefixes, such as `job.` or `job.state`. */
 	readonly on?: readonly string[];

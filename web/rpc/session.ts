@@ -3,7 +3,7 @@ import { signal } from "@preact/signals";
 import type { MethodName, SessionView } from "./types.ts";
 
 export const session = signal<SessionView | undefined>(undefined);
-/** Why there is no session, once that is known. */
+/** The reason that the user is signed out, once it is known. */
 export const whySignedOut = signal<string | undefined>(undefined);
 
 export function endSession(reason: string): void {

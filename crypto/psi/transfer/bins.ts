@@ -12,7 +12,10 @@ export const CHOICES = 3;
  */
 export const HASH_WORDS = 8;
 const FIRST_CHOICE = 4;
-/** A choice has a word of its own and this many bits of the last word: 32 bits are too uneven over 26 million bins. */
+/**
+ * Each choice uses one word plus this many bits of the last word, because 32 bits would be too biased over 26
+ * million bins.
+ */
 const EXTRA_BITS = 10;
 
 /**

@@ -1,8 +1,10 @@
 /**
- * The intersection, from the values of the bins' functions (obliviousFunction.ts). The sender sends a tag for each bin
- * that a key of its may be in. The receiver has the same tag for the same key only, and reports the key in a claim.
+ * Computes the intersection from the bins' OPRF values (obliviousFunction.ts). The sender sends one tag for
+ * each candidate bin of each of its keys. The receiver has a matching tag only if it holds the same key, and
+ * reports that key in a claim.
  *
- * Which of a key's bins the receiver used depends on its other keys, so a claim must not depend on the bin or its value.
+ * The bin that the receiver used for a key depends on its other keys, so a claim must not depend on the bin
+ * or its value.
  */
 import { equalBytes } from "../../encoding/cbor.ts";
 import { AlthingError } from "../../error.ts";
@@ -26,7 +28,7 @@ export interface ClaimSide {
 	readonly hashes: Uint32Array;
 }
 
-/** Slots for each key in the table that tags are looked up in. */
+/** The number of slots per key in the tag lookup table. */
 const SLOTS_PER_KEY = 2;
 
 /**
@@ -42,7 +44,10 @@ export function commonKeys(
 ): { readonly keys: Uint32Array; readonly claims: Uint8Array } {
 	const keys = values.length / VALUE_WORDS;
 	const size = 2 ** Math.ceil(Math.log2(SLOTS_PER_KEY * Math.max(1, keys)));
-	/** The key's index plus one: zero is free. Values are pseudorandom, whoever chose the keys. */
+	/**
+	 * Each slot holds a key's index plus one, or zero if it is free. The values are pseudorandom even if an
+	 * adversary chose the keys.
+	 */
 	const table = new Uint32Array(size);
 	for (let key = 0; key < keys; key++) {
 		let slot = (values[key * VALUE_WORDS] as number) & (size - 1);
@@ -75,11 +80,11 @@ export function commonKeys(
 }
 
 /**
- * The sender's side.
+ * Verifies the receiver's claims at the sender.
  * @param claims {@link CLAIM_BYTES} each
- * @returns indices of the own keys that are claimed, in ascending order
- * @throws AlthingError `psi.wrong_claim` for claims out of order, or of a key that the receiver does not know. A receiver
- *   that guesses a key and its index passes.
+ * @returns the ascending indices of the claimed keys
+ * @throws AlthingError `psi.wrong_claim` if claims are out of order or name a key that the receiver does not
+ *   know. A receiver that guesses a key and its index passes.
  */
 export function claimedKeys(side: ClaimSide, claims: Uint8Array): Uint32Array {
 	const words = wordsOf(claims);
@@ -94,7 +99,10 @@ export function claimedKeys(side: ClaimSide, claims: Uint8Array): Uint32Array {
 	return keys;
 }
 
-/** @param own indices of keys in the own list @param senders indices of the same keys in the sender's list */
+/**
+ * @param own the keys' indices in this party's list
+ * @param senders the same keys' indices in the sender's list
+ */
 function claimsOf({ claimKey, hashes }: ClaimSide, own: Uint32Array, senders: Uint32Array): Uint8Array {
 	const names = new Uint32Array(own.length * NAME_WORDS);
 	for (let i = 0; i < own.length; i++)

@@ -155,7 +155,7 @@ export function valuesInBins(
 	batch.fill(0);
 }
 
-/** Writes a key's value, from its hashed row in the batch, to place `at` of `values`. */
+/** Computes a key's value from its hashed row in the batch, and writes it to index `at` of `values`. */
 function takeValue(row: number, hashes: Uint32Array, key: number, values: Int32Array, at: number): void {
 	const from = placeInBatch(row);
 	for (let word = 0; word < VALUE_WORDS; word++)
@@ -163,7 +163,7 @@ function takeValue(row: number, hashes: Uint32Array, key: number, values: Int32A
 			(batch[from + 4 * word] as number) ^ (hashes[key * HASH_WORDS + word] as number);
 }
 
-/** 32-bit words from one code word to the next: four blocks of AES, of which the last word is not used. */
+/** The stride between code words, in 32-bit words: four AES blocks, whose last word is unused. */
 const CODE_WORDS = 16;
 
 /** Code words of a batch of keys: a pseudorandom function of the first 126 bits of their hashes. */
@@ -187,14 +187,14 @@ class CodeWords {
 		}
 	}
 
-	/** @returns {@link CODE_WORDS} for each of so many rows */
+	/** @returns {@link CODE_WORDS} words per row */
 	words(rows: number): Int32Array {
 		const code = this.#cipher.update(this.#bytes.subarray(0, rows * CODE_WORDS * 4));
 		return new Int32Array(code.buffer, code.byteOffset, rows * CODE_WORDS);
 	}
 }
 
-/** A chunk's part of the keys' streams, one after the other. */
+/** Returns one chunk of each key's stream, concatenated. */
 function columnsOf(keys: Uint8Array, chunk: number, words: number): Int32Array {
 	const columns = new Int32Array(COLUMNS * words);
 	for (let column = 0; column < COLUMNS; column++) {
@@ -207,7 +207,10 @@ function columnsOf(keys: Uint8Array, chunk: number, words: number): Int32Array {
 
 const ZEROS = new Uint8Array(CHUNK_BINS * HASH_WORDS * 4);
 
-/** AES-256-CTR. @param chunk of as many bits as it has bins: where the stream begins */
+/**
+ * Returns part of an AES-256-CTR keystream.
+ * @param chunk the starting offset, in units of {@link CHUNK_BINS} bits
+ */
 function streamOf(key: Uint8Array, chunk: number, bytes: number): Uint32Array {
 	const counter = Buffer.alloc(16);
 	counter.writeUInt32BE((chunk * CHUNK_BINS) / 128, 12);

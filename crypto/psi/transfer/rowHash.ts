@@ -6,9 +6,9 @@
 import { ROW_HASH_KERNEL } from "../../kernels/rowHashBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../../kernels/wasmModule.ts";
 
-/** 32-bit words of a row. */
+/** The size of a row in 32-bit words. */
 export const ROW_WORDS = 15;
-/** 32-bit words of a hash that are used. */
+/** The size of a truncated hash in 32-bit words. */
 export const VALUE_WORDS = 3;
 
 const wasm = wasmInstance<{
@@ -17,13 +17,13 @@ const wasm = wasmInstance<{
 	hashGroups(count: number): void;
 }>(ROW_HASH_KERNEL);
 
-/** Messages that are hashed in one call. */
+/** The maximum number of messages per call. */
 export const BATCH_ROWS = 1024;
 const GROUP_WORDS = 4 * (ROW_WORDS + 1);
 
 /**
- * The messages of this thread's next call, and the hashes after it. Each starts at {@link placeInBatch}, and its words are
- * four apart.
+ * This thread's buffer, which holds the messages before a call and their hashes after it. Each starts at
+ * {@link placeInBatch}, with a stride of four words.
  */
 export const batch = new Int32Array(wasm.memory.buffer, wasm.groupsAt.value, (BATCH_ROWS / 4) * GROUP_WORDS);
 

@@ -40,7 +40,7 @@ function Views({ route, view }: { readonly route: Route; readonly view: string }
 		{ types: ["log.verified", "backup.restored"], limit: 1 },
 		{ everyMs: 60_000 },
 	);
-	// A verification from before a restore was of a different copy of the log.
+	// A verification that predates a restore applied to a different copy of the log.
 	const verification = last.data?.entries.find(({ type }) => type === "log.verified") as
 		| Verification
 		| undefined;

@@ -31,7 +31,7 @@ export function AccountDetail({
 }: {
 	readonly balance: Balance;
 	readonly below: readonly Balance[];
-	/** Shown where no end is forecast. */
+	/** Shown when the budget is not forecast to run out. */
 	readonly withoutEnd: ComponentChildren;
 }) {
 	const { account, kind, epsilon, delta, epsilonSpent = Number.POSITIVE_INFINITY, frozen } = balance;

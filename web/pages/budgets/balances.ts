@@ -6,7 +6,7 @@ export type Account = ResultOf<"budget.tree">["accounts"][number];
 type ReportRow = ResultOf<"budget.report">["rows"][number];
 type Budget = ResultOf<"budget.show">["budgets"][number];
 
-/** From the best to the worst. */
+/** Ordered from best to worst. */
 const STANDINGS = ["open", "low", "used_up", "expired", "frozen"] as const;
 export type Standing = (typeof STANDINGS)[number];
 

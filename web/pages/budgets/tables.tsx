@@ -104,7 +104,7 @@ export function Accounts({
 }: {
 	readonly title: string;
 	readonly balances: readonly Balance[];
-	/** Shown where no end is forecast. */
+	/** Shown when a budget is not forecast to run out. */
 	readonly withoutEnd: ComponentChildren;
 }) {
 	return (

@@ -19,7 +19,10 @@ interface Measure {
 	readonly of: (round: Round) => number | undefined;
 	readonly format: (value: number | undefined) => string;
 	readonly fromZero?: boolean;
-	/** For a metric that may contain noise: its 95 % interval, and the two as text. */
+	/**
+	 * Present for metrics that may contain noise. Provides the 95% interval, and the value with its interval as
+	 * text.
+	 */
 	readonly noisy?: {
 		readonly interval: (round: Round) => Interval | undefined;
 		readonly text: (round: Round) => string | undefined;
@@ -62,7 +65,7 @@ export const TRAFFIC: Measure = {
 	fromZero: true,
 };
 
-/** The training rounds, and after them the final evaluation. */
+/** Returns the training rounds, followed by the final evaluation. */
 export function evaluatedRounds({
 	history,
 	finalEvaluation,

@@ -5,7 +5,7 @@ export function isObject(value: unknown): value is Spec {
 	return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Values by their dotted keys; a list is one value. */
+/** Flattens nested values to dotted keys. Lists are not flattened. */
 export function flattened(value: Spec, prefix = ""): [key: string, value: unknown][] {
 	return Object.entries(value).flatMap(([key, inner]) =>
 		isObject(inner) ? flattened(inner, `${prefix}${key}.`) : [[prefix + key, inner]],

@@ -15,7 +15,7 @@ export interface Surroundings {
 	readonly members: number;
 }
 
-/** By dotted key. */
+/** The text entered in each field, by dotted key. */
 export type Typed = Readonly<Record<string, string>>;
 
 interface QueriedColumn {
@@ -136,7 +136,8 @@ function askTraining(form: Form, { records, rows }: Surroundings["dataset"], sit
 		0.5,
 		"Fraction of records used per round.",
 	);
-	// Every member reads the file, and an administrator's page knows the exact number of records.
+	// Round the count, because every member reads the job file and an administrator's page knows the exact
+	// number of records.
 	const unit = 10 ** Math.max(1, String(rows).length - 1);
 	const batch = Math.round(Number(rate) * TRAINING_SHARE * sites * Math.ceil(rows / unit) * unit);
 	form.ask(

@@ -4,7 +4,7 @@
  */
 
 export interface FormField {
-	/** Dotted, as in the file. */
+	/** The field's dotted key in the job file. */
 	readonly key: string;
 	readonly label: string;
 	readonly hint?: string;
@@ -61,7 +61,7 @@ function yaml(tree: Tree, indent: string): string {
 	).join("");
 }
 
-/** Quoted unless every version of YAML reads it as the same text. */
+/** Quotes the text unless every YAML version would parse it as the same string. */
 function scalar(text: string): string {
 	return /^(?!(true|false|null|yes|no|on|off|y|n)$)[a-z][\w-]*$/i.test(text) ? text : JSON.stringify(text);
 }

@@ -10,9 +10,9 @@ export type Request = ResultOf<"inbox.show">;
 
 interface Kind {
 	readonly name: string;
-	/** What approving does. */
+	/** A description of the effect of approving. */
 	readonly effect: string;
-	/** Where the reason for a refusal goes. */
+	/** A hint that says who will see the reason for a refusal. */
 	readonly reasonHint: string;
 	readonly approve: (id: string) => Promise<unknown>;
 	readonly refuse: (id: string, reason: string | undefined) => Promise<unknown>;

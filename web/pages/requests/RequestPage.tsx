@@ -43,7 +43,8 @@ export function RequestPage({ id }: { readonly id: string }) {
 					</>
 				)
 			}
-			// Another key closes an open dialog: a colleague may approve the job, which then halts under the same id.
+			// Changing the key closes an open dialog. A colleague may approve the job, which can then halt under
+			// the same id.
 			actions={request && <Decision key={`${request.kind} ${request.id}`} request={request} />}
 		>
 			{query.error?.code === "inbox.not_found" ? (
