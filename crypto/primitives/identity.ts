@@ -1,12 +1,12 @@
 /**
  * Identities: Ed25519 keys (RFC 8032) named by their libp2p peer id, so that a signature,
- * a Noise handshake and a charter entry all speak of the same key.
+ * a Noise handshake and a charter entry all refer to the same key.
  *
  * A peer id is the base58btc text of the identity multihash of the protobuf
- * `PublicKey { Type: Ed25519, Data }` (libp2p specs, peer-ids); it contains the key whole.
+ * `PublicKey { Type: Ed25519, Data }` (libp2p specs, peer-ids); it contains the entire key.
  *
- * RFC 8032 leaves some verdicts open, and libraries differ on them (Chalkias, Garillot and Nikolaenko, "Taming the many
- * EdDSAs", 2020). Members must not, so a signature (R, S) of a message M under a key A is valid exactly if:
+ * RFC 8032 leaves some edge cases open, and libraries disagree (Chalkias, Garillot and Nikolaenko, "Taming the many
+ * EdDSAs", 2020). Members must agree, so a signature (R, S) of a message M under a key A is valid if and only if:
  *
  * 1. A decodes to a point of the curve, with y taken modulo p;
  * 2. neither A nor R is any encoding of a point of small order;

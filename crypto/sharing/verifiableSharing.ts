@@ -1,28 +1,28 @@
 /**
- * Hash-verified Shamir sharing over GF(2^8) of two 32-byte secrets at once (the self
- * seed and the mask-key secret of one aggregation session).
+ * Hash-based verifiable secret sharing over GF(2^8). One Shamir sharing covers two 32-byte secrets: the
+ * self seed and the mask-key secret of an aggregation session.
  *
- * | symbol | here |
+ * | symbol | meaning |
  * |-|-|
  * | f_b, b = 1..64 | byte polynomials of degree < t, f_b(0) = byte b of the secret |
  * | r_i, i = 1..16 | blinding polynomials of degree < t |
  * | share_j | f_1(j) .. f_64(j), r_1(j) .. r_16(j): 80 bytes for holder x = j |
  * | h_j | leaf hash of holder j |
- * | `root` | Merkle root over h_1, sealed share 1, h_2, sealed share 2, ...: what holders are sent is bound, too |
+ * | `root` | Merkle root over h_1, encrypted share 1, h_2, encrypted share 2, ..., so it also binds the ciphertexts |
  * | E | 16 x 64 challenge bytes, AES-256-CTR under H(context, root, seedCommitment) |
  * | z_i | r_i + sum_b E_ib f_b, published coefficient by coefficient: 16 t bytes |
  *
  * A holder checks h_j against the root and z_i(j) = r_i(j) + sum_b E_ib f_b(j) for all i.
  * The challenge depends on every committed share, so shares of honest holders that do not
- * lie on one polynomial of degree < t pass with probability 256^-16 = 2^-128 a try
+ * lie on one polynomial of degree < t pass with probability 256^-16 = 2^-128 per attempt
  * (batched low-degree test as in Ligero, CCS 2017; hash-based VSS: Atapoor, Baghery,
  * Cozzo, Pedersen, PKC 2023). z reveals nothing, since r_i blinds it.
  *
  * h_j hashes the share in three separately salted parts, so that a holder can later open
- * one part provably ({@link openPart}) while the others stay hidden. Whoever passes sealed
- * shares on proves with one path that they are the dealer's and which h_j is theirs.
+ * one part provably ({@link openPart}) while the others stay hidden. A party that forwards an
+ * encrypted share proves with one Merkle path that it is the dealer's and belongs to h_j.
  *
- * Secret bytes never index memory nor steer a branch (see gf256.ts).
+ * Secret bytes never index memory or decide a branch (see gf256.ts).
  */
 import { createCipheriv } from "node:crypto";
 import { equalBytes, equalWords, toHex } from "../encoding/cbor.ts";
