@@ -59,7 +59,7 @@ export async function assembledModule(path: string): Promise<string> {
 	// Both builds must match the unfused one, which is correct on every processor.
 	const answer = selfTestAnswer(untestedInstance(unfused ?? bytes), selfTest);
 	const parts = [
-		`/** ${name}.wat, assembled. Written by \`npm run wasm\`: change the text, not this. */`,
+		`/** ${name}.wat, assembled by \`npm run wasm\`. Do not edit. */`,
 		declaration(constant, { name, bytes, selfTest, answer }),
 	];
 	if (unfused !== undefined)

@@ -1,4 +1,4 @@
-/** curve25519.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** curve25519.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const CURVE25519_KERNEL = {
 	"name": "curve25519",

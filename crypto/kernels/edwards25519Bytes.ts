@@ -1,4 +1,4 @@
-/** edwards25519.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** edwards25519.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const EDWARDS25519_KERNEL = {
 	"name": "edwards25519",

@@ -1,4 +1,4 @@
-/** gates.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** gates.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const GATES_KERNEL = {
 	"name": "gates",

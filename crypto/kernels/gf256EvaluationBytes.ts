@@ -1,4 +1,4 @@
-/** gf256Evaluation.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** gf256Evaluation.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const GF256_EVALUATION_KERNEL = {
 	"name": "gf256Evaluation",

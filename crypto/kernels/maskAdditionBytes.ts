@@ -1,4 +1,4 @@
-/** maskAddition.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** maskAddition.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const MASK_ADDITION_KERNEL = {
 	"name": "maskAddition",

@@ -1,4 +1,4 @@
-/** p127.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** p127.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const P127_KERNEL = {
 	"name": "p127",

@@ -1,4 +1,4 @@
-/** p61.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** p61.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const P61_KERNEL = {
 	"name": "p61",

@@ -1,4 +1,4 @@
-/** residues.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** residues.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const RESIDUES_KERNEL = {
 	"name": "residues",

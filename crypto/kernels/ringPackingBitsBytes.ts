@@ -1,4 +1,4 @@
-/** ringPackingBits.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** ringPackingBits.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const RING_PACKING_BITS_KERNEL = {
 	"name": "ringPackingBits",

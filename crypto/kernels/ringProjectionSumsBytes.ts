@@ -1,4 +1,4 @@
-/** ringProjectionSums.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** ringProjectionSums.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const RING_PROJECTION_SUMS_KERNEL = {
 	"name": "ringProjectionSums",

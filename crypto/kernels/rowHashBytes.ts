@@ -1,4 +1,4 @@
-/** rowHash.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** rowHash.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const ROW_HASH_KERNEL = {
 	"name": "rowHash",

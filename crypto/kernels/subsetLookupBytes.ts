@@ -1,4 +1,4 @@
-/** subsetLookup.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** subsetLookup.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const SUBSET_LOOKUP_KERNEL = {
 	"name": "subsetLookup",

@@ -1,4 +1,4 @@
-/** transposition.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** transposition.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const TRANSPOSITION_KERNEL = {
 	"name": "transposition",

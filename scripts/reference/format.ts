@@ -11,7 +11,7 @@ export function prose(text: string): string {
 
 /** Turns a help phrase into a sentence. */
 export function sentence(text: string): string {
-	return prose(text.replace(/^[a-z]+(?=[ ,]|$)/, capitalize).replace(/(?<=[^.])$/, "."));
+	return prose(text.replace(/^[a-z]+(?=(?:-[a-z]+)*[ ,]|$)/, capitalize).replace(/(?<=[^.])$/, "."));
 }
 
 const capitalize = (word: string) => word.charAt(0).toUpperCase() + word.slice(1);

@@ -1,4 +1,5 @@
 /** The keys of job files: one section for each technique in the catalog. */
+import type { z } from "zod";
 import type { Technique } from "../../src/jobs/technique.ts";
 import { slug } from "../markdown.ts";
 import { code, paragraphs } from "./format.ts";
@@ -8,7 +9,7 @@ import { byTopLevelKey, jsonSchemaOf, type KeyRow, keyRows, keyTable } from "./k
 const LARGE_GROUP = 6;
 const SCHEMA_KEY = "data.description";
 
-function rowsOf({ schema }: Technique): KeyRow[] {
+function rowsOf(schema: z.ZodType): KeyRow[] {
 	return keyRows(jsonSchemaOf(schema))
 		.filter(({ key }) => !key.startsWith(`${SCHEMA_KEY}.`))
 		.map((row) =>
@@ -18,6 +19,14 @@ function rowsOf({ schema }: Technique): KeyRow[] {
 
 function titleOf({ name, modelKinds }: Technique): string {
 	return modelKinds === undefined ? name : `${name} with model kind ${modelKinds.join(" or ")}`;
+}
+
+type Form = readonly [title: string, schema: z.ZodType];
+
+function formsOf(technique: Technique): Form[] {
+	const title = titleOf(technique);
+	if (technique.forms === undefined) return [[title, technique.schema]];
+	return Object.entries(technique.forms).map(([form, schema]) => [`${title} ${form}`, schema]);
 }
 
 /** Federated learning comes first, because other sections refer to its keys. A technique precedes its variants. */
@@ -30,11 +39,10 @@ function inReadingOrder(techniques: readonly Technique[]): Technique[] {
 export function techniqueSections(techniques: readonly Technique[]): string {
 	/** For each large group of rows, the section that shows it. */
 	const shownIn = new Map<string, string>();
-	const section = (technique: Technique) => {
-		const title = titleOf(technique);
+	const section = ([title, schema]: Form) => {
 		const small: KeyRow[] = [];
 		const large: string[] = [];
-		for (const [key, rows] of byTopLevelKey(rowsOf(technique))) {
+		for (const [key, rows] of byTopLevelKey(rowsOf(schema))) {
 			const earlier = shownIn.get(JSON.stringify(rows));
 			if (rows.length < LARGE_GROUP) small.push(...rows);
 			else if (earlier !== undefined)
@@ -46,5 +54,5 @@ export function techniqueSections(techniques: readonly Technique[]): string {
 		}
 		return paragraphs([`## ${title}`, keyTable(small), ...large]);
 	};
-	return paragraphs(inReadingOrder(techniques).map(section));
+	return paragraphs(inReadingOrder(techniques).flatMap(formsOf).map(section));
 }

@@ -41,6 +41,8 @@ export interface Technique<
 	/** All its jobs compare keys, so the CLI checks the local keys before it submits one. */
 	readonly alwaysComparesKeys?: true;
 	readonly schema: z.ZodType<Submitted>;
+	/** The schemas that {@link schema} chooses between, by title, if it hides their keys from the generated reference. */
+	readonly forms?: Readonly<Record<string, z.ZodType>>;
 	/**
 	 * Checks the rules that involve several keys.
 	 * @param where names the job in errors

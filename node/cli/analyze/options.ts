@@ -44,7 +44,7 @@ export function withSearchOptions(
 }
 
 export function withSensitivityOptions(command: Command): Command {
-	const samples = "number of trials; four times as many halve the confidence intervals";
+	const samples = "number of trials; quadruple it to halve the confidence intervals";
 	return withStudy(withLevels(command, "0.5..8").option("--samples <n>", samples, between(10, 8192), 400));
 }
 

@@ -40,7 +40,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 		model
 			.command("evaluate <job>")
 			.description(
-				"evaluate a model on the test set: exactly on this node, or with noise across the federation",
+				"evaluate a model on this node's test set without noise, or on all test sets with differential privacy",
 			)
 			.option("--data <set>", "evaluate on another dataset with the same schema")
 			.option(

@@ -190,9 +190,7 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind(
 		job
 			.command("continue <job>")
-			.description(
-				"let a job continue after it halted on a lost aggregate without noise or on the key quota",
-			),
+			.description("allow a halted job to continue, after a lost noise-free round or at the key quota"),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("job.continue", { job: id }), jobLine);
 		},

@@ -26,7 +26,7 @@ function registerAttestations(compliance: Command, bind: Bind): void {
 		withDocument(compliance.command("attest <attestation>"))
 			.description("attest to a control's statement, such as GDPR-01-a")
 			.requiredOption("--role <role>", "role in which you attest, as shown by `status CONTROL`")
-			.option("--expires <time>", "expire earlier than the catalog's term", parseTime),
+			.option("--expires <time>", "expiry time, if earlier than the control's default", parseTime),
 		async ({ client, out }, [attestation = ""], options) => {
 			const given = {
 				attestation,

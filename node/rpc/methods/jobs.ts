@@ -152,8 +152,7 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.continue",
-		summary:
-			"Allow a job to continue after it halted on a lost aggregate without noise, or at the yearly quota of queried keys",
+		summary: "Allow a halted job to continue, after a lost noise-free round or at the yearly key quota",
 		roles: ["privacy_officer"],
 		params: one,
 		result: jobSummary,

@@ -178,7 +178,7 @@ error of the class that is named here.
     \code{job}: text.
     Roles: admin, data_scientist.
     Errors: \code{job.not_found}, \code{job.ended}.}
-  \item{\code{node$job$continue(job)}}{Allow a job to continue after it halted on a lost aggregate without noise, or at the yearly quota of queried keys.
+  \item{\code{node$job$continue(job)}}{Allow a halted job to continue, after a lost noise-free round or at the yearly key quota.
     \code{job}: text.
     Roles: admin, privacy_officer.
     Errors: \code{job.not_found}, \code{job.not_waiting}.}

@@ -1,4 +1,4 @@
-/** passes.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** passes.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const PASSES_KERNEL = {
 	"name": "passes",

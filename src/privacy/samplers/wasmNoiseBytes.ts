@@ -1,4 +1,4 @@
-/** wasmNoise.wat, assembled. Written by `npm run wasm`: change the text, not this. */
+/** wasmNoise.wat, assembled by `npm run wasm`. Do not edit. */
 // biome-ignore format: generated
 export const WASM_NOISE_KERNEL = {
 	"name": "wasmNoise",

@@ -18,6 +18,7 @@ const schema = z.looseObject({}).transform((job, context) => parseWithin(job, fo
 export const homomorphicEncryption: Technique = {
 	name: "homomorphic_encryption",
 	schema: schema as z.ZodType<Specification>,
+	forms: { sums: encryptedSums.schema, regression: encryptedRegressions.schema },
 	validated: (spec, where) => formOf(spec).validated(spec, where),
 	resolved: (spec, own) => formOf(spec).resolved(spec, own),
 	hash: (spec) => formOf(spec).hash(spec),

@@ -2067,7 +2067,7 @@ class JobMethods(Group):
         return self._call("job.resume", {"job": job})
 
     def continue_(self, *, job: str) -> JobSummary:
-        """Allow a job to continue after it halted on a lost aggregate without noise, or at the yearly quota of queried keys.
+        """Allow a halted job to continue, after a lost noise-free round or at the yearly key quota.
 
         Roles: admin, privacy_officer.
         Errors: job.not_found, job.not_waiting.
