@@ -263,7 +263,8 @@ export function readFrom<Result>(place: number, read: () => Result): Result {
 		return read();
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
-		const message = `Party ${place + 1} sent unusable data: ${error.message}`;
+		// The MPC protocol replaces "party N", in lowercase, with that party's peer ID.
+		const message = `The data from party ${place + 1} is unusable: ${error.message}`;
 		throw new AlthingError(error.code, message, { places: [place] });
 	}
 }
