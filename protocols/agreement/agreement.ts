@@ -17,6 +17,7 @@ import {
 	type JobStart,
 	jobIdOf,
 	type NonceReveal,
+	shortenedReason,
 	signAbort,
 	signResponse,
 	signReveal,
@@ -200,7 +201,7 @@ export class JobAgreement {
 			jobId: this.jobId,
 			accept,
 			commitment: commitmentTo(this.jobId, self.peer, nonce),
-			reason,
+			reason: shortenedReason(reason),
 			...(accept && characteristics !== undefined ? { characteristics } : {}),
 			...(accept && publicSize !== undefined ? { publicSize } : {}),
 		});

@@ -13,6 +13,14 @@ const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** A resolved job specification is text and small numbers; larger ones are refused. */
 export const MAX_SPEC_BYTES = 64 * 1024;
 
+/** In UTF-16 code units. Members reject a message with a longer reason. */
+const MAX_REASON_LENGTH = 500;
+
+/** Cuts a reason to the length that members accept, without splitting a surrogate pair. */
+export function shortenedReason(reason: string): string {
+	return reason.slice(0, MAX_REASON_LENGTH).replace(/[\ud800-\udbff]$/, "");
+}
+
 const jobId = z.string().regex(/^[0-9a-f]{32}$/);
 
 export const proposalSchema = z.strictObject({
@@ -36,7 +44,7 @@ export const responseSchema = z.strictObject({
 	accept: z.boolean(),
 	/** Hash of the nonce that this member will reveal: its part of the job's beacon. */
 	commitment: hashBytes,
-	reason: z.string().max(500),
+	reason: z.string().max(MAX_REASON_LENGTH),
 	/** The characteristics that the job's client selection asks an accepting member to declare. */
 	characteristics: characteristicsSchema.optional(),
 	/** The public size of the member's dataset in records, if it accepts a job whose plan depends on it. */
@@ -87,7 +95,7 @@ export interface CertifiedStart {
 export const abortSchema = z.strictObject({
 	jobId,
 	by: peerId,
-	reason: z.string().max(500),
+	reason: z.string().max(MAX_REASON_LENGTH),
 	signature: signatureBytes,
 });
 export type JobAbort = z.infer<typeof abortSchema>;

@@ -17,7 +17,12 @@ const generation = z.int().min(0);
 
 const promiseSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("proposal"), proposal: proposalSchema }),
-	z.strictObject({ kind: z.literal("response"), response: responseSchema, nonce: bytes(32) }),
+	/** Earlier releases did not limit the reason of their own refusal. */
+	z.strictObject({
+		kind: z.literal("response"),
+		response: responseSchema.extend({ reason: z.string() }),
+		nonce: bytes(32),
+	}),
 	/** A part of the decision on a generation's start; with our vote for a start, its content. */
 	z.strictObject({
 		kind: z.literal("decision"),

@@ -11,7 +11,7 @@ import {
 	signReveal,
 } from "../../../protocols/agreement/messages.ts";
 import { startSlot } from "../../../protocols/agreement/validity.ts";
-import { decodeWriteAhead } from "../../../protocols/agreement/writeAhead.ts";
+import { decodeWriteAhead, encodeWriteAhead } from "../../../protocols/agreement/writeAhead.ts";
 import {
 	type DecisionMessage,
 	type SignedStatement,
@@ -57,6 +57,30 @@ describe("a proposed job", () => {
 		job.run();
 		expectOneStart(job, [0, 2, 3, 4]);
 		expect(job.agreement(0).responses.find(({ accept }) => !accept)?.reason).toBe("by policy: refuse");
+	});
+
+	test("shortens a long reason, so that the refusal arrives and survives a restart", () => {
+		const job = new AgreementSimulation({ answers: ["accept", "silent"] });
+		job.run(500);
+		job.respond(1, false, `x${"🧊".repeat(400)}`);
+		job.run();
+		job.simulation.crash(job.peer(1));
+		job.restart(1);
+		for (const index of [0, 1]) {
+			const refusal = job.agreement(index).responses.find(({ accept }) => !accept);
+			expect(refusal?.reason).toBe(`x${"🧊".repeat(249)}`);
+		}
+	});
+
+	test("reads a long reason that an earlier release wrote to the journal", () => {
+		const { proposal, keys } = new AgreementSimulation();
+		const nonce = new Uint8Array(32);
+		const refusal = { jobId: "ab".repeat(16), accept: false, commitment: nonce, reason: "x".repeat(1000) };
+		const response = signResponse(proposal, keys[1] as SigningKey, refusal);
+		const record = { kind: "response", response, nonce } as const;
+		expect(decodeWriteAhead(encodeWriteAhead(record))).toMatchObject({
+			response: { reason: refusal.reason },
+		});
 	});
 
 	test("does not start when too many refuse", () => {

@@ -124,12 +124,9 @@ export class AgreementSimulation {
 	}
 
 	/** What a person decides at a member that was silent so far. */
-	respond(index: number, accept = true): void {
+	respond(index: number, accept = true, reason = "by a person"): void {
 		const { simulation } = this;
-		simulation.perform(
-			this.peer(index),
-			this.agreement(index).respond(accept, "by a person", simulation.nowMs),
-		);
+		simulation.perform(this.peer(index), this.agreement(index).respond(accept, reason, simulation.nowMs));
 	}
 
 	/** The last start, the same for all that run; nobody contradicted itself. @throws Error when it is not so */
