@@ -248,8 +248,9 @@ describe("vertical trees among nodes", () => {
 				node.untilJob(id, ({ state }) => state === "completed" || state === "failed"),
 			),
 		);
-		expect(pageText(done[0]!)).toContain("Absent,0");
 		model = done[0]!.answer as unknown as VerticalTreesModel;
+		expect(pageText(done[0]!)).toMatch(/^Part,Schema,Trees\n1,columns-\d,8$/m);
+		expect(pageText(done[0]!)).toContain("Absent organizations,0");
 		expect(model).toMatchObject({ absent: 0, parts: { length: 3 } });
 		for (const [i, node] of fleet.nodes.entries()) {
 			expect(done[i]).toMatchObject({ state: "completed", answer: model });

@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { listedAnswer } from "../../src/jobs/results/listing.ts";
 import { escapeMarkdown, markdownTable } from "../../src/learning/formats/modelCard.ts";
 import { queryResult } from "../../src/techniques/queries/presentation.ts";
+import { presentVerticalTrees } from "../../src/techniques/vertical/trees/presentation.ts";
 import { answerCellText, answerTables } from "../../web/pages/jobs/answerTables.ts";
 import { headline, linesOf, measuresIn, type Round } from "../../web/pages/jobs/rounds.ts";
 import { differences } from "../../web/pages/jobs/settings.ts";
@@ -79,6 +80,22 @@ it("makes tables of any other answer, and rounds no whole number", () => {
 		},
 	]);
 	expect([12_345_678, 0.001234567].map(answerCellText)).toEqual(["12,345,678", "0.001234567"]);
+});
+
+it("summarizes a model of vertical trees without listing its schemas", () => {
+	const part = { description: { name: "labs", key: "patient" }, trees: [{ values: [1] }, { values: [2] }] };
+	const answer = { classes: ["no", "yes"], intercept: [0.25], parts: [part], absent: 1 };
+	const outcome = { answer, contributors: 1, nameOf: String };
+	const { result } = presentVerticalTrees({ model: { kind: "boosted_trees" } }, outcome);
+	expect(answerTables(result!).map(({ rows }) => rows.map((row) => row.map(answerCellText)))).toEqual([
+		[["1", "labs", "2"]],
+		[
+			["Classes", "no, yes"],
+			["Intercept", "0.25"],
+			["Absent organizations", "1"],
+		],
+	]);
+	expect(result?.summary).toContain("The model lacks the trees of 1 of 2 organizations.");
 });
 
 it("reads a model card, in which others' text stays as it was written", () => {

@@ -4,6 +4,7 @@ import { isInterval, roundedAnswer } from "./digits.ts";
 import {
 	abbreviated,
 	type Cell,
+	capitalized,
 	type LabeledValue,
 	type ResultTable,
 	type ResultView,
@@ -24,7 +25,7 @@ export function listedAnswer(answer: object): ResultView {
 /** Lists all fields of an answer as the `details` of a result that has its own main tables. */
 export function answerDetails(answer: object): ResultTable[] {
 	const { values = [], tables = [] } = listedAnswer(answer);
-	const rows = values.map(({ label, value }) => [label, value]);
+	const rows = values.map(({ label, value }) => [capitalized(label), value]);
 	const all =
 		rows.length === 0 ? tables : [{ title: "details", columns: ["field", "value"], rows }, ...tables];
 	return all.map((table) => ({ ...table, rows: table.rows.map((row) => row.map(abbreviated)) }));

@@ -94,6 +94,10 @@ export function inWords(keyword: string): string {
 	return keyword.replaceAll("_", " ");
 }
 
+export function capitalized(text: string): string {
+	return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
 /** Lists the organizations that a job names under a key such as `results.to`, whose default is all of them. */
 export function organizationsText(peers: readonly string[] | undefined, { nameOf }: JobOutcome): string {
 	return peers?.map(nameOf).join(", ") ?? "all participants";

@@ -10,10 +10,13 @@ import {
 
 export type ModelJob = { readonly model: { readonly kind: string } };
 
-export function presentSplitModel({ model }: ModelJob, { answer }: JobOutcome): Presentation {
+export function presentModel({ model }: ModelJob): Presentation {
+	return { subject: inWords(model.kind), settings: [modelSetting(model.kind)] };
+}
+
+export function presentSplitModel(job: ModelJob, { answer }: JobOutcome): Presentation {
 	return {
-		subject: inWords(model.kind),
-		settings: [modelSetting(model.kind)],
+		...presentModel(job),
 		result: answer && { warnings: warningsIn(answer), details: answerDetails(answer) },
 	};
 }

@@ -2,6 +2,7 @@
 import {
 	abbreviated,
 	type Cell,
+	capitalized,
 	cellText,
 	type ResultTable,
 	type ResultView,
@@ -23,8 +24,4 @@ export function answerTables({ values = [], tables = [], details = [] }: ResultV
 		head: columns.map((column) => capitalized(column || "statistic")),
 		rows,
 	}));
-}
-
-function capitalized(text: string): string {
-	return text.charAt(0).toUpperCase() + text.slice(1);
 }

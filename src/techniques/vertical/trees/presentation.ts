@@ -1,11 +1,11 @@
 /** Presents a job of vertical boosted trees, and reads its model from the job's answer. */
+import { answerDetails } from "../../../jobs/results/listing.ts";
 import type { JobOutcome, Presentation, ResultView } from "../../../jobs/results/presentation.ts";
-import { type ModelJob, presentSplitModel } from "../presentation.ts";
+import { type ModelJob, presentModel } from "../presentation.ts";
 import type { VerticalTreesModel } from "./model.ts";
 
-export function presentVerticalTrees(job: ModelJob, outcome: JobOutcome): Presentation {
-	const { result, ...rest } = presentSplitModel(job, outcome);
-	return { ...rest, result: result && { ...result, ...partsOf(outcome.answer as VerticalTreesModel) } };
+export function presentVerticalTrees(job: ModelJob, { answer }: JobOutcome): Presentation {
+	return { ...presentModel(job), result: answer && resultOf(answer as VerticalTreesModel) };
 }
 
 /** Returns the model of a completed job of vertical trees, as `job.show` reports it, or undefined for any other job. */
@@ -20,7 +20,8 @@ export function verticalTreesModelOf(job: {
 	return isTrees && job.state === "completed" ? (job.answer as VerticalTreesModel | undefined) : undefined;
 }
 
-function partsOf({ parts, absent }: VerticalTreesModel): ResultView {
+/** Summarizes the model. Its trees and schemas are in the job's answer. */
+function resultOf({ classes, intercept, parts, absent }: VerticalTreesModel): ResultView {
 	const rows = parts.map(({ description, trees }, i) => [i + 1, description.name, trees.length]);
 	return {
 		tables: [{ columns: ["part", "schema", "trees"], rows }],
@@ -30,5 +31,6 @@ function partsOf({ parts, absent }: VerticalTreesModel): ResultView {
 				: [`The model lacks the trees of ${absent} of ${parts.length + absent} organizations.`]),
 			"To predict with it: althing vertical --help",
 		],
+		details: answerDetails({ classes, intercept, absentOrganizations: absent }),
 	};
 }
