@@ -12,7 +12,7 @@ export interface BenchOption {
 
 export type Cell = number | string;
 
-/** One table of figures. Units are in the names of the columns. */
+/** A table of measurements. Column names include the units. */
 export interface Table {
 	readonly title: string;
 	readonly rows: readonly Readonly<Record<string, Cell>>[];
@@ -22,14 +22,14 @@ export interface Bench<Options extends Readonly<Record<string, OptionValue>>> {
 	readonly name: string;
 	readonly summary: string;
 	readonly options: { readonly [K in keyof Options]: BenchOption & { readonly default: Options[K] } };
-	/** Packages whose versions explain the figures. */
+	/** Packages whose versions affect the measurements. */
 	readonly libraries: readonly string[];
-	/** What was measured and how, one sentence each, beside the figures. */
+	/** Notes on what was measured and how, printed with the tables. */
 	readonly notes: readonly string[];
 	run(options: Options): Promise<readonly Table[]>;
 }
 
-/** What `work` gives, and its seconds of processor time, so that a busy machine does not count. */
+/** Returns the result of `work` and its CPU time in seconds, which excludes other load on the machine. */
 export function cpuSeconds<Result>(work: () => Result): readonly [Result, number] {
 	const before = process.cpuUsage();
 	const result = work();

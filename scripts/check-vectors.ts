@@ -91,7 +91,7 @@ export function report(checked: readonly CheckedEntry[]): string {
 	if (checked.some((entry) => entry.isAboveBySeries)) {
 		lines.push(
 			"above by series: the reference's RDP between integer orders is the library's sum of absolute values of an",
-			"alternating series, above the divergence; that sum is reproduced, and the exact figure is below it.",
+			"alternating series, above the divergence. The check reproduces that sum, and the exact value is below it.",
 		);
 	}
 	lines.push(`${checked.length - failing.length} of ${checked.length} entries within tolerance`);

@@ -199,7 +199,7 @@ function size(): Table[] {
 			"largest message, bytes": largest,
 		};
 	});
-	return [{ title: "sent until everybody knows the decision", rows }];
+	return [{ title: "Traffic until all members know the decision", rows }];
 }
 
 const PARTS = ["rules", "orders", "runs", "delays", "size"] as const;

@@ -22,7 +22,7 @@ export interface HierarchySetting {
 	readonly seed: number;
 }
 
-/** What a thread reports of a cohort. */
+/** A worker thread's report on one cohort. */
 export interface CohortReport {
 	readonly cohort: number;
 	readonly members: number;

@@ -45,11 +45,11 @@ export const secagg: Bench<Options> = {
 		"The coordinator runs in one thread and the participants in the others. Every message is encoded, decoded, signed and verified, with no latency. Vector operations, which a node sends to a worker thread, run inline.",
 		"Participants drop out after key exchange and before sending their input. This is the most expensive moment, because their masks must be recovered and removed.",
 		"Work on identical bytes is done once per thread: signature checks, decoding and hashing of relayed statements, checks of the survivors' certificate and of the opening, unmasking, and parsing keys and ordering the ring. `aloneSeconds` adds back all but the last, giving a participant's cost on its own machine with compiled code. Nothing else is shared. The `spared` columns show each saving.",
-		"Per-participant figures are means over the survivors that do not coordinate, and the largest where it says so; bytes are sent and received together. Naive bytes are 4 per parameter, sent once in the clear.",
+		"Per-participant measurements are means (or maxima, where labeled) over the survivors other than the coordinator. Bytes count both directions. Naive bytes are 4 per parameter, sent once in plaintext.",
 		"coordinatorPeakMiB is the peak growth of the coordinator thread's heap and buffers, sampled three times per stage after garbage collection. It covers per-member state, the coordinator's own participation and messages in transit. Inputs are summed as they arrive.",
 		"participantPeakMiB is the same per participant. It covers the plain and masked vectors and sums that are held at one time, but not a few MiB of temporary memory.",
 		"criticalSeconds is the CPU on the longest path if every participant had a machine: the coordinator's, and in each phase the slowest participant's with the median's share of what was computed once.",
-		"Phases sum a participant's own steps by the phase it was in, encoding and decoding included, and its vector work by kind. The thread's CPU clock moves with the scheduler's ticks, so figures of a few milliseconds are coarse.",
+		"Phase times add up a participant's own steps by phase, including encoding and decoding, and its vector operations by kind. The thread's CPU clock advances in scheduler ticks, so times of a few milliseconds are imprecise.",
 	],
 	async run({ participants, parameters, dropout, tolerated, bits, threads, memory }) {
 		const costs: Row[] = [];

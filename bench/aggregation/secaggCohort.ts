@@ -157,7 +157,7 @@ class Coordination {
 		let last: { readonly message: RoundMessage; readonly body: Uint8Array } | undefined;
 		const { send = [] } = effects;
 		for (const [i, { to, message, blob }] of send.entries()) {
-			// As a node does, what goes to everybody is encoded once.
+			// Encode a broadcast once, as a node does.
 			if (last?.message !== message) last = { message, body: this.#metered(() => encodeSumMessage(message)) };
 			const { body } = last;
 			this.#sent += body.length + (blob?.length ?? 0);
@@ -180,7 +180,7 @@ class Coordination {
 		}
 	}
 
-	/** What goes to everybody is copied once, not for each thread and turn. */
+	/** A broadcast is copied once, not once per thread and turn. */
 	#sharedBetweenThreads(blob: Uint8Array): Uint8Array {
 		const known = this.#blobs.get(blob);
 		if (known !== undefined) return known;

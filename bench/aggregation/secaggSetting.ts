@@ -59,7 +59,7 @@ export function settingOf(options: {
 	const minimumSurvivors = Math.max(2, members - Math.floor(tolerated * members + 1e-9));
 	const cohort = cohortParameters({ members, corruption, dropped: members - minimumSurvivors });
 	const beacon = random(32);
-	// Every k-th, so that the coordinator stays and nobody loses a whole neighbourhood.
+	// Drop every k-th member, so that the coordinator survives and no member loses all of its neighbors.
 	const lost = Math.floor(dropout * members + 1e-9);
 	const dropped = Array.from(
 		{ length: lost },

@@ -33,7 +33,7 @@ export const circuits: Bench<Options> = {
 	summary: "garbled circuits: AND gates per CPU second, and two- and three-party comparisons",
 	options: {
 		comparisons: {
-			description: "pairs of 32-bit numbers that are compared at once",
+			description: "number of 32-bit comparisons per batch",
 			default: [1000, 50_000],
 		},
 		repetitions: { description: "repetitions of each measurement; the median is reported", default: [5] },

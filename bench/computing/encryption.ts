@@ -43,7 +43,7 @@ export const encryption: Bench<Options> = {
 	libraries: ["node-seal"],
 	notes: [
 		"All organizations run in one process, one after the other; times are one's processor time.",
-		"The submitter has the first half of the columns. In the clear: the same steps over all columns at once, with the sigmoid itself.",
+		"The submitter holds the first half of the columns. The plaintext baseline runs the same steps over all columns, with the exact sigmoid.",
 	],
 	async run({ steps, columns }) {
 		const trainings: Readonly<Record<string, Cell>>[] = [];
@@ -135,7 +135,7 @@ async function inTurns(sides: readonly ReturnType<typeof trainStage>[]): Promise
 	let said: readonly Uint8Array[] = [new Uint8Array(), new Uint8Array()];
 	for (;;) {
 		const next = [];
-		// Not at once: each is timed.
+		// Run sequentially, because each run is timed.
 		for (const [place, side] of sides.entries()) next.push(await side.next(said[1 - place] as Uint8Array));
 		if (next.every(({ done }) => done === true)) return next.map(({ value }) => value as Part);
 		said = next.map(({ value }) => value as Uint8Array);

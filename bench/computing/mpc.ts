@@ -59,7 +59,7 @@ export const mpc: Bench<Options> = {
 		"Unchecked: masks, products, messages and their opening. Checked: a whole session, from the exchange of keys over the sharing of both factors to the sum of all products, in which every wrong share or product is found.",
 		"Two parties generate products with homomorphic encryption, which is secure against semi-honest parties only. Library start-up is excluded.",
 		"The MP-SPDZ results are from a separate run on the same type of machine; see bench/computing/mpc.ts.",
-		"The regression is that of jobs (program: logistic_regression) with every check; what comes before the data are shared needs nobody's records.",
+		"The regression is the logistic_regression program with all checks enabled. The steps before the data is secret-shared do not depend on any records.",
 		"Single operations are on vectors of 1,000 elements: the dealer's sharing, and a receiver's opening with the check that all shares fit.",
 	],
 	async run({ parties, products: [products = 100_000], many, "delay-ms": delaysMs, python }) {

@@ -21,7 +21,7 @@ import { psiWorkerTasks, type TagFiles } from "../../src/techniques/psi/workerTa
 import type { Bench, Table } from "../bench.ts";
 import { compareMany } from "./multiPartyPsi.ts";
 
-/** Of processor time, so that a busy machine does not count. */
+/** CPU time, which excludes other load on the machine. */
 async function seconds<T>(step: () => T | Promise<T>): Promise<{ readonly value: T; readonly cpu: number }> {
 	const before = process.cpuUsage();
 	const value = await step();
@@ -246,7 +246,10 @@ async function manyRow(count: number): Promise<Table["rows"][number]> {
 	}
 }
 
-/** Each of several learns which of its own keys so many have: it finds its own, and is one of the others for everybody else. */
+/**
+ * Each party learns which of its keys a threshold number of parties hold. It acts as the receiver once, and
+ * as a sender for every other party.
+ */
 async function enoughRow(
 	count: number,
 	organizations: number,

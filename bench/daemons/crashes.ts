@@ -35,7 +35,7 @@ export const crashes: Bench<Options> = {
 		jobs: { description: "jobs that run at a time; completed ones are followed by others", default: [3] },
 		rounds: { description: "rounds of each job", default: [20] },
 		kills: { description: "times that one node is killed and started again", default: [100] },
-		restarts: { description: "times that all are killed at once and started again", default: [20] },
+		restarts: { description: "number of times to kill and restart all nodes together", default: [20] },
 		seed: { description: "seed for which node is killed, and when", default: [1] },
 		minutes: { description: "timeout in minutes", default: [30] },
 	},

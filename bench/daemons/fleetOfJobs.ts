@@ -19,7 +19,10 @@ export interface FleetSetting {
 	readonly rounds: number;
 	/** Jobs that train at the same time at a node; the others are queued. */
 	readonly running: number;
-	/** So many jobs, the first ones, train a perceptron of 64-512-512-10 instead of a softmax regression. */
+	/**
+	 * The number of jobs, counted from the first, that train a 64-512-512-10 perceptron instead of a softmax
+	 * regression.
+	 */
 	readonly heavy?: number;
 }
 
@@ -44,7 +47,7 @@ export async function startFleet(
 	await linkedUp(daemons, signal);
 }
 
-/** Each keeps its port: should all start again at once, they find each other where they were. */
+/** Nodes keep their ports, so that they find each other after a simultaneous restart. */
 async function configure({ name, configFile }: Organization, { running }: FleetSetting): Promise<void> {
 	const configuration = {
 		organization: { name },

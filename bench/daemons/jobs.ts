@@ -28,7 +28,7 @@ export const jobs: Bench<Options> = {
 	name: "jobs",
 	summary: "fairness, waiting time, memory and CPU with many concurrent jobs",
 	options: {
-		jobs: { description: "jobs submitted at once", default: [100] },
+		jobs: { description: "number of jobs submitted together", default: [100] },
 		rounds: { description: "rounds of each job", default: [5] },
 		nodes: { description: "daemons, 3 to 20", default: [3] },
 		running: {
@@ -246,7 +246,7 @@ interface Metrics {
 	readonly longestWaits: readonly number[];
 }
 
-/** What a daemon's own /metrics say. */
+/** Values read from a daemon's /metrics endpoint. */
 async function metricsOf(daemon: Daemon): Promise<Metrics> {
 	const response = await fetch(`http://127.0.0.1:${await healthPort(daemon)}/metrics`);
 	const text = await response.text();

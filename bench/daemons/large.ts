@@ -79,7 +79,7 @@ function parametersOf(hidden: readonly number[]): number {
 	);
 }
 
-/** Hidden layers of one width with so many parameters at most. */
+/** Returns hidden layers of equal width that stay within the given parameter count. */
 function hiddenLayers(parameters: number): number[] {
 	const count = 1 + Math.ceil(parameters / WIDEST ** 2);
 	let width = Math.ceil(Math.sqrt(parameters / (count - 1)));

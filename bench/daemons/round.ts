@@ -57,7 +57,7 @@ export const round: Bench<Options> = {
 
 type Row = Table["rows"][number];
 
-/** What the testnet prints, one a line; of each event only what is used here. */
+/** The fields used here of the testnet's events, which it prints one per line. */
 export interface Line {
 	readonly event: string;
 	readonly message?: string;
@@ -81,8 +81,8 @@ async function measure(nodes: number, rounds: number, dropout: number, data: str
 }
 
 /**
- * The figures of one testnet.
- * @throws AlthingError `bench.testnet_failed` when something did not hold
+ * Runs one testnet and returns its measurements.
+ * @throws AlthingError `bench.testnet_failed` if a testnet check fails
  */
 export function figuresOf(lines: readonly Line[]): Row {
 	const summary = lines.find(({ event }) => event === "summary");
@@ -91,7 +91,7 @@ export function figuresOf(lines: readonly Line[]): Row {
 		const why = summary?.problems?.join("; ") ?? failed ?? "it ended without a summary";
 		throw new AlthingError(
 			"bench.testnet_failed",
-			`The testnet did not hold, so its figures mean nothing: ${why}`,
+			`The testnet failed its checks, so its measurements are invalid: ${why}`,
 		);
 	}
 	const each = lines.filter(({ event }) => event === "round");

@@ -1,4 +1,4 @@
-/** How often overlap detection misses shared records, and how often it joins tables that share none. */
+/** Measures the false negative and false positive rates of overlap detection between datasets. */
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import type { Bench, Cell } from "../bench.ts";
 import {

@@ -26,7 +26,10 @@ export interface PassOrder {
 		readonly engineMemoryMiB: number;
 		readonly engineThreads: number;
 	};
-	/** Collect the batches of so many steps; count every record; or train an epoch, shuffled in a window. */
+	/**
+	 * Collects the batches for a number of steps, counts all records, or trains one epoch with a shuffle
+	 * window.
+	 */
 	readonly wanted:
 		| { readonly kind: "poisson"; readonly sampling: StepSampling; readonly steps: number }
 		| { readonly kind: "survey" }

@@ -29,7 +29,7 @@ function row(holders: number): Table["rows"][number] {
 	const names = Array.from({ length: holders }, (_, i) => String(i));
 	const keyset: Keyset = { epoch: 1, charterVersion: 1, threshold, holders: names, commitments };
 	const split = splitForRepair(holders, dealers, 1, values[0] as SecretValues);
-	// As a message brings them: not decoded yet.
+	// Left undecoded, as they arrive in a message.
 	const fresh = () => ({
 		...commitments,
 		...Object.fromEntries(PURPOSES.map((p) => [p, [...commitments[p]]])),

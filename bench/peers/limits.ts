@@ -6,7 +6,7 @@ import type { Runner } from "./runner.ts";
 
 export const SITES = 5;
 export const CORES = availableParallelism();
-/** Exchanges with the coordinator in a secure sum: keys, shares, masked inputs, unmasking. */
+/** Round trips to the coordinator in secure aggregation: keys, shares, masked inputs and unmasking. */
 const EXCHANGES = 4;
 
 /** Each with its name, its unit and the size of that unit. Rates are of one core. */

@@ -10,7 +10,9 @@ const TURNS = 3;
 type Measure = () => Promise<Outcome>;
 type Outcomes<Systems> = { [Place in keyof Systems]: Outcome };
 
-/** The median of each figure of each system. A system that fails once has failed. */
+/**
+ * Returns the median of each measurement for each system. A system that fails in any run counts as failed.
+ */
 export async function inTurns<Systems extends Measure[]>(...systems: Systems): Promise<Outcomes<Systems>> {
 	const outcomes = systems.map((): Outcome[] => []);
 	for (let turn = 0; turn < TURNS; turn++)

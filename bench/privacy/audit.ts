@@ -32,7 +32,7 @@ export const audit: Bench<Options> = {
 	},
 	libraries: ["onnxruntime-node"],
 	notes: [
-		`Canaries: a perceptron of 24 hidden units on ${DATA}, 3 sites whose noise adds up, Dirac gradients on every parameter (sums) or mislabelled records (model). A violation at significance ${SIGNIFICANCE} is a false alarm with at most that probability where the mechanism is correct; "violations" counts runs.`,
+		`Canary audits use a perceptron with 24 hidden units on ${DATA} and 3 participants with distributed noise. Canaries are Dirac gradients on every parameter (sums) or mislabeled records (model). A correct mechanism shows a violation with probability at most ${SIGNIFICANCE}. The "violations" column counts runs.`,
 		"epsilon at least: proven without assumption from one run (one run), or if canaries do not touch each other and noise is Gaussian (Gaussian). Medians over the runs.",
 	],
 	async run({ runs: [runs = 5], epsilon: [claimed = 8] }) {

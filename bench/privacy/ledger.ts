@@ -27,7 +27,7 @@ interface Options {
 
 const DATA = "digits-8x8";
 const BUDGET = { epsilon: 100, delta: 1e-4 };
-/** Questions that are written at once. */
+/** The number of queries written together. */
 const TOGETHER = 500;
 /** Answers with different noise, as people ask for. */
 const NOISES = 100;

@@ -69,7 +69,7 @@ const OF_THE_DEFAULT = {
 
 export const parts = {
 	digits: {
-		title: "digits, 25 sites of which 5 attack, Dirichlet 0.3",
+		title: "digits, 5 attackers among 25 participants, Dirichlet 0.3",
 		task: DIGITS,
 		defences: ["mean", "norm_bound", "norm_bound_reputation"],
 		attacks: ["none", ...PUBLISHED, "mimic_farthest", "aligned_drift"],
@@ -89,17 +89,17 @@ export const parts = {
 		],
 	},
 	gradients: {
-		title: "a job that names no robustness, fedsgd: the gradient of all of a site's records, momentum 0.9",
+		title: "default robustness, fedsgd: full-batch gradients, momentum 0.9",
 		task: DIGITS_GRADIENTS,
 		...OF_THE_DEFAULT,
 	},
 	epochs: {
-		title: "a job that names no robustness, fedavg: two local epochs, no momentum",
+		title: "default robustness, fedavg: two local epochs, no momentum",
 		task: DIGITS_EPOCHS,
 		...OF_THE_DEFAULT,
 	},
 	backdoor: {
-		title: "backdoor by one site of 25, boosted 25 times, in the last 50 of 150 rounds on digits",
+		title: "backdoor by 1 of 25 participants, boosted 25 times, in the last 50 of 150 rounds on digits",
 		task: { ...DIGITS, attackers: 1, attackFrom: 100 },
 		defences: ["mean", "norm_bound", "norm_bound_reputation"],
 		attacks: ["none", "backdoor"],
@@ -114,7 +114,7 @@ export const parts = {
 		],
 	},
 	mnist: {
-		title: "mnist10k, 25 sites of which 5 attack, sorted by label",
+		title: "mnist10k, 5 attackers among 25 participants, sorted by label",
 		task: MNIST,
 		defences: ["mean", "centered_clipping_buckets", "geometric_median_buckets"],
 		attacks: ["none", ...MNIST_ATTACKS, ...BARE, "mimic_farthest", "garbage"],
@@ -139,7 +139,7 @@ export const parts = {
 		],
 	},
 	rules: {
-		title: "rules in the clear on digits, 25 sites of which 5 attack, Dirichlet 0.3",
+		title: "plaintext aggregation on digits, 5 attackers among 25 participants, Dirichlet 0.3",
 		task: DIGITS,
 		defences: ["mean", ...CLEAR_RULES, "mixed_trimmed_mean"],
 		attacks: ["none", ...PUBLISHED],

@@ -37,7 +37,7 @@ export function protocolPart(quick: boolean): Table & { readonly failed: number 
 		rows.push(...measured.rows);
 		failed += measured.failed;
 	}
-	const title = `digits through real sessions, ${task.sites} sites of which ${task.attackers} attack, ${task.rounds} rounds: protocol and rule in the clear`;
+	const title = `digits through real sessions, ${task.attackers} attackers among ${task.sites} participants, ${task.rounds} rounds: protocol compared with the plaintext rule`;
 	return { title, rows, failed };
 }
 
@@ -71,7 +71,10 @@ function percents(outcome: ReturnType<typeof simulate>) {
 	};
 }
 
-/** Sums every round by real sessions. Honest sites, and attackers that do not send garbage, keep to the bound. */
+/**
+ * Aggregates each round in real sessions. All participants satisfy the bound, except attackers that send
+ * garbage.
+ */
 function throughProtocol(attack: AttackName, task: Task, comparison: Comparison): Defence {
 	const { sites, attackers } = task;
 	const length = parameterCount(deal(task, SEED).model);

@@ -9,7 +9,7 @@ import { protocolPart } from "./protocolPart.ts";
 import { sharesPart } from "./sharesPart.ts";
 import type { Experiment, Outcome } from "./simulation.ts";
 
-/** Seeds up to here were looked at when rules and settings were chosen; these figures are of later ones. */
+/** Seeds up to this value were used to choose the rules and settings. Reported results use later seeds. */
 const FIRST_SEED = 1;
 const PROTOCOL = "protocol";
 const SHARES = "shares";
@@ -150,11 +150,11 @@ export const robustness: Bench<{ part: string; seeds: readonly number[]; quick: 
 	notes: [
 		"Settings, rules and their constants were chosen on seeds 101 to 103; what is shown is of seeds 1 and up.",
 		"The attackers know every honest vector of the round and collude; under norm_bound they use all of the bound, and vote for a larger one.",
-		"mnist10k: images at half width (means of 2 x 2 squares), sorted by label and cut among the honest sites; attackers have records of every label. Batches of 32, momentum 0.9, 600 rounds whose step falls in a line from 3 to nothing; centred clipping with radius 10, buckets of two drawn anew in each round. mimic_farthest is our own, harder mimic; the _bare attackers keep no momentum, as in the published experiments.",
-		"Clean is the plain mean without attack. A fifth of the records is for the test and nobody's.",
+		"mnist10k: images are downsampled by 2 x 2 averaging, sorted by label and partitioned among the honest participants. Attackers hold records of every label. Training uses batches of 32, momentum 0.9 and 600 rounds, with a learning rate that decays linearly from 3 to 0. Centered clipping uses radius 10, and buckets of two are redrawn in each round. mimic_farthest is our own, stronger variant of mimic. The _bare attackers use no momentum, as in the published experiments.",
+		"Clean is the plain mean without an attack. The test set is a fifth of the records, which no participant holds.",
 		"Vectors are summed in the clear, but for the part protocol, which shows that sums under masks are the same.",
 		"shares: all parties run in one process, so CPU is that of all, divided by them; MB is what one sends that sends most.",
-		"aligned_drift is our own attack on norm_bound_reputation, by somebody who knows the rule: nothing is required against it.",
+		"aligned_drift is our own adaptive attack on norm_bound_reputation. It has no acceptance threshold.",
 	],
 	async run({ part, seeds, quick }) {
 		const isOther = part === PROTOCOL || part === SHARES;

@@ -38,7 +38,7 @@ export function sharesPart(quick: boolean): Table {
 	const length = quick ? QUICK_LENGTH : LENGTH;
 	const settings = quick ? SETTINGS.slice(0, 1) : SETTINGS;
 	return {
-		title: `a round on shares, updates of ${length} numbers; distances from the mean of the honest updates`,
+		title: `one round under MPC, updates of length ${length}: distances from the mean of the honest updates`,
 		rows: settings.map((setting) => costOf(setting, length)),
 	};
 }

@@ -149,9 +149,9 @@ export const compression: Bench<{ data: string; seeds: readonly number[] }> = {
 	},
 	libraries: ["onnxruntime-node"],
 	notes: [
-		"Five sites in one process, summed in the clear: the same integers as under masks. Noise as for four survivors of which one may leave out its own.",
-		"Bytes are those of one masked vector; a participant sends one and receives one, the masked sum. Keys, shares and votes come to some 30 KB more in either direction at five sites, whatever the model.",
-		"Accuracy is over all sites' held-out records, without noise, mean and worst over the deals. Differences below a point are chance.",
+		"Five participants run in one process. The plaintext sum uses the same integers as secure aggregation. Noise is calibrated for four survivors, one of which may omit its share.",
+		"Bytes are for one masked vector. A participant sends one and receives one, the masked sum. With five participants, keys, shares and votes add about 30 KB in each direction, regardless of the model.",
+		"Accuracy is measured without noise on all participants' test sets, as the mean and the worst over the data partitions. Differences below one point are within random variation.",
 		"Without compression: 32 bits a coordinate without privacy; with it the least ring for the plain encoding.",
 	],
 	async run({ data, seeds }) {

@@ -17,7 +17,7 @@ const SETS = ["digits-8x8", "letter-recognition", "mnist10k"];
 const MODES = {
 	none: { methods: METHODS, title: "without differential privacy" },
 	record: { methods: RECORD_METHODS, title: "noise in shares for each record" },
-	site: { methods: SITE_METHODS, title: "each site's own noise in its local steps" },
+	site: { methods: SITE_METHODS, title: "local DP-SGD at each participant" },
 } as const satisfies Record<
 	Experiment["privacy"],
 	{ methods: Readonly<Record<string, Method>>; title: string }
@@ -61,7 +61,7 @@ export const heterogeneity: Bench<{
 	},
 	libraries: ["onnxruntime-node"],
 	notes: [
-		"Every site evaluates on its own held-out fifth, which has its own mix of labels: the personal model where the method has one, else the common one. Mean over the sites, and the worst of them; both averaged over the deals (standard deviation in brackets).",
+		"Each participant evaluates on its own test set, a fifth of its data with its own label distribution. It uses the personal model if the method has one, and the global model otherwise. The mean and the worst participant are averaged over the data partitions (standard deviation in brackets).",
 		"Model: dense 32, layer normalization, tanh, dense. All methods take the same local epochs; pFedMe takes five gradients for each step.",
 		"Step sizes were chosen by trying a few on the digits, alpha 0.3, without privacy; the choice is not charged and flatters all methods a little.",
 		"Contributions are summed in the clear here, which gives the same integers as under masks.",
@@ -110,7 +110,7 @@ export const heterogeneity: Bench<{
 					return row;
 				}),
 			);
-			const title = `${data}, ${sites[0]} sites, ${rounds[0]} rounds, ${mode.title}${privacy === "none" ? "" : `, epsilon ${epsilon[0]}`}`;
+			const title = `${data}, ${sites[0]} participants, ${rounds[0]} rounds, ${mode.title}${privacy === "none" ? "" : `, epsilon ${epsilon[0]}`}`;
 			return [{ title, rows } satisfies Table];
 		} finally {
 			await pool.stop();

@@ -1,4 +1,4 @@
-/** How often the interval that a training reports covers its model's true accuracy on the held-out records. */
+/** Measures how often a job's reported confidence interval covers the model's true test accuracy. */
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { trainNetwork } from "../../src/analysis/simulation/networks.ts";
 import { syntheticRecords } from "../../src/analysis/simulation/syntheticRecords.ts";
@@ -44,7 +44,7 @@ const SETTINGS: readonly Setting[] = [
 	{ model: "boosted_trees", who: THREE },
 ];
 
-/** What a training reports for its model, and the model's exact accuracy on the held-out records. */
+/** A job's reported metrics, together with the model's exact test accuracy. */
 interface Outcome {
 	readonly reported: RoundMetrics;
 	readonly truth: number;
@@ -80,7 +80,7 @@ export const reportedQuality: Bench<Options> = {
 				});
 			}
 		}
-		return [{ title: "Reported against true held-out accuracy", rows }];
+		return [{ title: "Reported and true test accuracy", rows }];
 	},
 };
 

@@ -53,7 +53,7 @@ export const trainers: Bench<Options> = {
 	},
 	libraries: [],
 	notes: [
-		"convolutional: two 5x5 convolutions and two dense layers on 28x28 images. transformer-64 and -256: two layers of width 128 on so many words. bert: BERT-base for sequence classification with random weights, 64 words; bert-lora trains adapters of rank 8 and the head.",
+		"convolutional: two 5x5 convolutions and two dense layers on 28x28 images. transformer-64 and -256: two layers of width 128 on 64 or 256 tokens. bert: BERT-base for sequence classification with random weights, on 64 tokens. bert-lora trains rank-8 adapters and the head.",
 		"A step is the sum of a batch's clipped gradients, for plain that of its gradients: no noise, no update. althing is what a node gets from `althing_node.torch`, in double precision between batches.",
 		"The methods alternate in one process on one thread. Ratios are of processor time to the plain step just before; the quartiles show their spread.",
 		"Parameters go from this process to a PyTorch model and the sum of no records' gradients comes back, over the socket where trainers attach.",

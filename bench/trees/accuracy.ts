@@ -56,10 +56,10 @@ export const treeAccuracy: Bench<Options> = {
 	},
 	libraries: [],
 	notes: [
-		"Percent right of a held-out fifth, the mean of the runs. Five sites; noise sized for four survivors and one colluder; delta 1e-6.",
+		"Mean accuracy in percent on a test set of a fifth of the records. There are five participants, noise is calibrated for four survivors and one colluder, and delta is 1e-6.",
 		"Models for tables, XGBoost and interpret have their defaults, but for one bag of 1,000 rounds and 10 pairs in interpret without privacy. The last two get the pooled records.",
 		`Regression and perceptron (32 units) take 100 rounds at the best of the learning rates ${LEARNING_RATES.join(", ")}; that choice is not charged.`,
-		"Costs are one site's contribution and a fifth of applying the sum, without masks and network.",
+		"Costs cover one participant's contribution and a fifth of applying the sum, excluding masking and the network.",
 	],
 	async run({ tables, epsilons, python, records: [records = 1] }) {
 		const [accuracies, costs]: [Row[], Row[]] = [[], []];
@@ -85,7 +85,7 @@ export const treeAccuracy: Bench<Options> = {
 		}
 		return [
 			{ title: "Accuracy", rows: accuracies },
-			{ title: "A round at one site", rows: costs },
+			{ title: "One round at one participant", rows: costs },
 		];
 	},
 };

@@ -40,7 +40,7 @@ export const treePasses: Bench<{
 	},
 	libraries: ["@duckdb/node-api"],
 	notes: [
-		`One site, a Parquet file of ${COLUMNS} numbers that repeats its first 131,072 records, epsilon 1, one evaluation. No model can be right for more than 90 %.`,
+		`One participant, a Parquet file with ${COLUMNS} numeric columns that repeats its first 131,072 records, epsilon 1, one evaluation. The best possible accuracy is 90%.`,
 	],
 	async run({ rows: [rows = 0], rate: [rate = 1], rounds: [rounds = 2] }) {
 		const directory = await mkdtemp(join(tmpdir(), "althing-tree-passes-"));

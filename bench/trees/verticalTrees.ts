@@ -43,7 +43,7 @@ export const verticalTrees: Bench<Options> = {
 	},
 	libraries: [],
 	notes: [
-		"Mean accuracy on a held-out fifth of the records; the trees have the job file's defaults.",
+		"Mean accuracy on a test set of a fifth of the records. The trees use the job file's defaults.",
 		"alone: the same trees on the label holder's columns, with all of epsilon. XGBoost has no privacy.",
 		"regression: split_logistic_regression, 4 epochs, batch 256, learning rate 2, its parts joined without noise.",
 		"CPU seconds: the plan and the trees of all three, without set intersection or network.",
@@ -65,7 +65,7 @@ export const verticalTrees: Bench<Options> = {
 					...peers,
 				});
 		}
-		return [{ title: "Held-out accuracy", rows }];
+		return [{ title: "Test accuracy", rows }];
 	},
 };
 

@@ -53,7 +53,7 @@ export function trainTrees(
 				words,
 			);
 		});
-		// As on a node, what a site keeps of a round counts once the next one has certified it.
+		// As on a node, a round's local state is committed only after the next round certifies it.
 		for (const [i, { own }] of uncertified.entries())
 			if (own !== undefined && !isLost(round - 1, i)) kept.set(i, { own });
 		uncertified = made;

@@ -8,7 +8,7 @@ from torch.utils.data import DataLoader, TensorDataset, random_split
 table = pandas.read_csv("digits-8x8.csv")
 digits = torch.tensor(table.pop("digit").values)
 images = torch.tensor(table.values / 16, dtype=torch.float32).view(-1, 1, 8, 8)
-records, kept_back = random_split(TensorDataset(images, digits), [0.8, 0.2])
+records, test_set = random_split(TensorDataset(images, digits), [0.8, 0.2])
 
 model = nn.Sequential(
     nn.Conv2d(1, 16, 3, padding=1), nn.Tanh(), nn.MaxPool2d(2),
@@ -24,5 +24,5 @@ for epoch in range(20):
         optimizer.step()
 
 model.eval()
-x, y = next(iter(DataLoader(kept_back, len(kept_back))))
+x, y = next(iter(DataLoader(test_set, len(test_set))))
 print(f"{(model(x).argmax(1) == y).float().mean():.1%} accuracy on {len(y)} test digits")

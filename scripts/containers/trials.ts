@@ -1,4 +1,6 @@
-/** What the image has to do, by itself and as the chart's pod. Each trial throws where it does not. */
+/**
+ * Acceptance checks for the container image, standalone and as the chart's pod. Each check throws on failure.
+ */
 import assert from "node:assert/strict";
 import { chown, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 
-/** Computed figures by the name they have in an entry's `expected`; null at orders where none exists. */
+/** Computed values, keyed as in an entry's `expected`. An order without a value is null. */
 export type Figures = Readonly<Record<string, number | readonly number[]>>;
 
 /** A family of reference vectors. */
@@ -12,7 +12,10 @@ export interface Family {
 	 * @throws AlthingError for parameters this family does not have, or values out of range
 	 */
 	readonly evaluate: (params: unknown, primary: string) => Figures;
-	/** The same figures with the reference library's RDP between the integers (`librarySeries.ts`), where they depend on it. */
+	/**
+	 * The same values, computed with the reference library's RDP at fractional orders (`librarySeries.ts`)
+	 * where that matters.
+	 */
 	readonly byLibrarySeries?: (params: unknown) => Figures;
 }
 

@@ -1,12 +1,11 @@
 /**
- * The reference library's RDP of the Poisson-subsampled Gaussian between the integer orders.
+ * Reproduces the reference library's RDP of the Poisson-subsampled Gaussian at fractional orders.
  *
- * dp_accounting sums a series of Mironov, Talwar and Zhang (2019, sec. 3.3) there whose binomial
- * coefficients alternate in sign beyond the order, and adds their absolute values: what it
- * reports is above the divergence (by 57 % at q = 0.1, sigma = 2, order 1.1), or nothing where
- * the sum does not settle. Reference figures made at such orders can therefore be larger than the
- * exact ones. This evaluates the same sum, so that the check can tell such a figure from a
- * disagreement; nothing is ever charged with it.
+ * dp_accounting evaluates a series from Mironov, Talwar and Zhang (2019, sec. 3.3) whose binomial
+ * coefficients alternate in sign beyond the order, but it adds their absolute values. Its result therefore
+ * exceeds the true divergence (by 57% at q = 0.1, sigma = 2, order 1.1), or is missing if the sum does not
+ * converge. Evaluating the same sum lets the check distinguish such a reference value from a real
+ * disagreement. Budgets are never charged with it.
  */
 
 import { logNormalTail } from "../../src/privacy/accounting/numerics/normal.ts";

@@ -27,7 +27,7 @@ const entrySchema = z.object({
 
 const fileSchema = z.object({ schema: z.literal(SCHEMA), entries: z.array(entrySchema).min(1) });
 
-/** One reference figure with its parameters. */
+/** One reference value and its parameters. */
 export type VectorEntry = z.infer<typeof entrySchema>;
 
 /**

@@ -18,7 +18,7 @@ import { readSetting, say } from "./measurement.ts";
 const TRIALS = 40;
 const POINTS = 64;
 
-/** Seconds of one call, in the fastest of several trials of so many calls. */
+/** Returns the seconds per call in the fastest of several trials. */
 async function leastSeconds(calls: number, work: () => unknown): Promise<number> {
 	const trials: number[] = [];
 	while (trials.length < TRIALS) {

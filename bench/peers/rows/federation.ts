@@ -104,7 +104,7 @@ async function watchRounds(
 	const endOf = async (wanted: number): Promise<number> => {
 		const { round, survivors } = await next("round");
 		if (Array.isArray(survivors) && survivors.length < SITES)
-			throw new AlthingError("bench.wrong_result", `a site missed round ${round}`);
+			throw new AlthingError("bench.wrong_result", `a participant missed round ${round}`);
 		return round === wanted ? (performance.now() - startedMs) / 1000 : endOf(wanted);
 	};
 	const from = Math.min(1, rounds - 1);

@@ -1,10 +1,10 @@
 /**
- * Published accounting of noise added in shares to integers, under secure aggregation: the
- * distributed discrete Gaussian (Kairouz, Liu, Steinke 2021) and the distributed Skellam mechanism
- * (Agarwal, Kairouz, Liu 2021), with the general bound for sampling (Zhu, Wang 2019).
+ * Published privacy accounting for distributed integer noise under secure aggregation: the distributed
+ * discrete Gaussian (Kairouz, Liu, Steinke 2021) and the distributed Skellam mechanism (Agarwal, Kairouz, Liu
+ * 2021), with the general subsampling bound (Zhu, Wang 2019).
  *
- * Rounds of a job are not charged this way: `integerNoise.ts` proves a tighter charge for the same shares.
- * These are the figures of the papers, to compare with and to size an encoding by.
+ * Jobs are not charged this way, because `integerNoise.ts` proves a tighter bound for the same noise shares.
+ * The papers' bounds serve for comparison and for sizing an encoding.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { mechanismRdp } from "../../../src/privacy/accounting/rdp/mechanisms.ts";
