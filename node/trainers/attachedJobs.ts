@@ -15,7 +15,7 @@ import type { Approvals } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
 import type { Attachments, RoundOfJob } from "./attachments.ts";
 import { type HeldSplit, heldSplitOf } from "./heldRecords.ts";
-import type { Answering } from "./jobQuestions.ts";
+import type { Answering } from "./jobRequests.ts";
 import { JobThread } from "./jobThread.ts";
 
 /** The number of consecutive failed rounds after which an operator must intervene. */

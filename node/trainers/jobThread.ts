@@ -1,7 +1,7 @@
 /** A dedicated thread per job, so that waiting for one trainer does not block other jobs. */
 import { MessageChannel } from "node:worker_threads";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
-import { type Answering, answerOver } from "./jobQuestions.ts";
+import { type Answering, answerOver } from "./jobRequests.ts";
 import type { AttachedTask } from "./jobWorker.ts";
 
 /**

@@ -10,7 +10,7 @@ import { AttachedTrainer } from "../../src/techniques/training/local/attachedTra
 import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
 import { trainingWorkerTasks } from "../../src/techniques/training/workerTasks.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
-import { questionsOver } from "./jobQuestions.ts";
+import { questionsOver } from "./jobRequests.ts";
 
 /** A local training task, identified by name. */
 export interface AttachedTask {

@@ -5,7 +5,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ControlService } from "../../api/compliance/controls.ts";
-import type { ControlOffice } from "./office.ts";
+import type { ControlOffice } from "./controlService.ts";
 import type { ControlParts } from "./parts.ts";
 
 /** The pause between passes, so that one pass covers many rounds. */
@@ -23,7 +23,7 @@ export function startControls(parts: ControlParts, pauseMs = PAUSE_MS): Controls
 	const { signal } = stopping;
 	let loaded: Promise<ControlOffice> | undefined;
 	const office = () => {
-		loaded ??= import("./office.ts").then(({ ControlOffice }) => new ControlOffice(parts, signal));
+		loaded ??= import("./controlService.ts").then(({ ControlOffice }) => new ControlOffice(parts, signal));
 		return loaded;
 	};
 

@@ -14,11 +14,11 @@ import {
 import { type KeyShare, type Keyset, publicKey } from "../../../crypto/threshold/keyset.ts";
 import type { Effects, RandomBytes } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";
+import { ToldParts } from "./earlyShares.ts";
 import { type HeldRequest, Holder, type Verdict } from "./holder.ts";
 import type { KeyRequestMessage, MessageOf } from "./messages.ts";
 import type { RequestEffects, RequestOutput, RequestProgress } from "./outputs.ts";
 import { Request } from "./request.ts";
-import { ToldParts } from "./toldParts.ts";
 import { type KeyUse, useIdOf } from "./uses.ts";
 
 type StepEffects = Effects<KeyRequestMessage, never, RequestOutput, never>;

@@ -5,12 +5,12 @@ import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { peerIdFromPublicKey, verifySignature } from "../../../../crypto/primitives/identity.ts";
 import { sealKey } from "../../../../crypto/threshold/encryption.ts";
 import { publicKey } from "../../../../crypto/threshold/keyset.ts";
+import { KEPT_PARTS } from "../../../../protocols/threshold/requests/earlyShares.ts";
 import {
 	type KeyRequestMessage,
 	type KeyUse,
 	provesWrongAnswer,
 } from "../../../../protocols/threshold/requests/index.ts";
-import { KEPT_PARTS } from "../../../../protocols/threshold/requests/toldParts.ts";
 import { dealKey } from "../../../crypto/threshold/dealtKey.ts";
 import { RequestSimulation } from "./requestSimulation.ts";
 
