@@ -30,17 +30,17 @@ import { BUDGET_KIND } from "./ledgerRecords.ts";
 import { reportOf } from "./reporting.ts";
 import { statedBudget } from "./statedBudget.ts";
 
-export interface BudgetOfficeOptions {
+export interface LocalBudgetServiceOptions {
 	readonly budgets: Budgets;
 	readonly store: Store;
 	/** This node's signing key. */
 	readonly key: SigningKey;
 }
 
-export class BudgetOffice implements BudgetService {
-	readonly #options: BudgetOfficeOptions;
+export class LocalBudgetService implements BudgetService {
+	readonly #options: LocalBudgetServiceOptions;
 
-	constructor(options: BudgetOfficeOptions) {
+	constructor(options: LocalBudgetServiceOptions) {
 		this.#options = options;
 	}
 

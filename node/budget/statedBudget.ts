@@ -64,7 +64,7 @@ export async function statedBudget(
 	if (rule.ceiling < limits.epsilon) return refuse("its limit exceeds the given ceiling");
 	const groups = grouped(ledger, account.id);
 
-	const { reference, costs, constant } = await leastCosts(groups, rule);
+	const { reference, costs, constant } = await minimalCosts(groups, rule);
 
 	const opening = (about: string, units: number): Opening => ({
 		units,
@@ -106,7 +106,7 @@ export async function statedBudget(
 }
 
 /** Returns the costs under the reference mechanism that minimizes the larger partition's total. */
-async function leastCosts(groups: readonly Group[], rule: Pick<PriceRule, "ceiling" | "delta">) {
+async function minimalCosts(groups: readonly Group[], rule: Pick<PriceRule, "ceiling" | "delta">) {
 	const parts = [...Map.groupBy(groups.keys(), (i) => groups[i]?.part).values()];
 	let best: { reference: PrivacyEvent; costs: number[]; constant: number; total: number } | undefined;
 	for (const reference of REFERENCES) {

@@ -2,7 +2,7 @@
 
 import { join, resolve } from "node:path";
 import { SOCKET_NAME } from "../api/paths.ts";
-import { BudgetOffice } from "../budget/budgetService.ts";
+import { LocalBudgetService } from "../budget/budgetService.ts";
 import { type Controls, startControls } from "../compliance/controls/controls.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import { type Integrations, startIntegrations } from "../integrations/integrations.ts";
@@ -65,7 +65,7 @@ function startNodeControls(node: NodeContext, parts: RunningParts, tokens: Token
 		store,
 		tokens,
 		datasets: data.datasets,
-		budgets: new BudgetOffice({ budgets: data.budgets, store, key: node.self }),
+		budgets: new LocalBudgetService({ budgets: data.budgets, store, key: node.self }),
 		network: () => membership.federation.network,
 		runningJobs: () => jobs.running,
 		publish: (event) => node.events.publish(event),

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { Reconciliation } from "../audit/messages/reconciliation.ts";
 import { Federation } from "../federation/federation.ts";
-import { tellTime } from "../federation/memberClocks.ts";
+import { serveTime } from "../federation/memberClocks.ts";
 import type { Jobs } from "../jobs/jobs.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
 import type { Libp2pNetwork } from "../network/libp2p/index.ts";
@@ -57,7 +57,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 			checkpoints.joined(network, joined);
 			await keys.open(network, joined);
 			await keyUses.open(network, joined);
-			tellTime(network, node.clock.nowMs);
+			serveTime(network, node.clock.nowMs);
 			await jobs.start(network, joined, keyUses);
 		},
 		onLeft: async () => {

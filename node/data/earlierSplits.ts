@@ -4,7 +4,7 @@
  */
 
 import type { Budgets } from "../budget/budgets.ts";
-import { dealingOf, type RegisteredDataset, registeredSchema } from "../data/registered.ts";
+import { type RegisteredDataset, registeredSchema, splitIdOf } from "../data/registered.ts";
 import { CHANGE_KIND, decodeChange, type Journal } from "../store/index.ts";
 
 /** The name of the store's collection. */
@@ -21,7 +21,7 @@ export async function earlierSplits(
 		const registered = registeredSchema.safeParse(value);
 		if (!registered.success) continue;
 		const { name } = registered.data;
-		dealings.set(name, (dealings.get(name) ?? new Set()).add(dealingOf(registered.data)));
+		dealings.set(name, (dealings.get(name) ?? new Set()).add(splitIdOf(registered.data)));
 	}
 	return dealings;
 }
@@ -34,6 +34,6 @@ export async function registerSplits(
 	for (const { id, kind } of budgets.ledger.accounts()) {
 		const dataset = kind === "dataset" ? datasets.get(id) : undefined;
 		if (dataset === undefined || budgets.ledger.registration(id) !== undefined) continue;
-		await budgets.openAccount(id, { dealing: dealingOf(dataset) });
+		await budgets.openAccount(id, { dealing: splitIdOf(dataset) });
 	}
 }

@@ -67,7 +67,7 @@ export function splitOf({ split, description }: Pick<RegisteredDataset, "split" 
 }
 
 /** Identifies the assignment of records to sides: the split, its key and the revision of the records. */
-export function dealingOf(
+export function splitIdOf(
 	dataset: Pick<RegisteredDataset, "split" | "description" | "splitKey" | "revision">,
 ): string {
 	const key = toHex(hashFields("althing/split-key/1", dataset.splitKey)).slice(0, 8);

@@ -52,7 +52,7 @@ import { changedRules } from "./changedRules.ts";
 import { MembershipView } from "./membershipView.ts";
 
 /** Journal kinds. */
-const PROMISES = "federation";
+const WRITE_AHEAD_KIND = "federation";
 const LINKS = "charter-link";
 const TICKETS = "ticket";
 
@@ -445,14 +445,14 @@ export class Federation implements FederationService {
 			self: options.self,
 			chain: this.#chain,
 			policy: { autoApprove: ({ change }) => options.autoApproveMembers && change.kind === "join" },
-			promises: options.records.get(PROMISES) ?? [],
+			promises: options.records.get(WRITE_AHEAD_KIND) ?? [],
 			random: randomBytes,
 			unixMs: Date.now,
 		});
 		this.#machine = machine;
 		const driver: Driver = new MachineDriver(machine, {
 			persist: async (record) => {
-				await options.store.journal.append(PROMISES, record);
+				await options.store.journal.append(WRITE_AHEAD_KIND, record);
 			},
 			send: (to, message) => {
 				const sent = this.#send(to, message);

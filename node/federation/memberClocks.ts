@@ -10,7 +10,7 @@ const TIMEOUT_MS = 2000;
  * Answers members' requests for this node's time.
  * @returns a function that unregisters the handler
  */
-export function tellTime(network: Pick<Network, "onRequest">, nowMs: () => number): () => void {
+export function serveTime(network: Pick<Network, "onRequest">, nowMs: () => number): () => void {
 	return network.onRequest(METHOD, async () => ({ body: encodeCanonical(nowMs()) }));
 }
 

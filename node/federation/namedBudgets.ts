@@ -2,7 +2,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { CallContext } from "../api/call.ts";
 import type { Budget, BudgetAccount, BudgetReport, BudgetReportQuery } from "../api/data/budget.ts";
-import { BudgetOffice, type BudgetOfficeOptions } from "../budget/budgetService.ts";
+import { LocalBudgetService, type LocalBudgetServiceOptions } from "../budget/budgetService.ts";
 
 export interface KnownNames {
 	/** Organizations by peer id, former members too. */
@@ -11,12 +11,12 @@ export interface KnownNames {
 	readonly tokens: () => readonly string[];
 }
 
-export interface NamedBudgetsOptions extends BudgetOfficeOptions {
+export interface NamedBudgetsOptions extends LocalBudgetServiceOptions {
 	/** Without it, accounts have no `exactResults`. */
 	readonly jobs?: { datasetsWithExactResults(): readonly string[] };
 }
 
-export class NamedBudgets extends BudgetOffice {
+export class NamedBudgets extends LocalBudgetService {
 	readonly #names: KnownNames;
 	readonly #parts: Pick<NamedBudgetsOptions, "budgets" | "store" | "jobs">;
 

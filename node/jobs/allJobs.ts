@@ -136,7 +136,7 @@ export class AllJobs implements JobService {
 
 	/** Returns the service that would run this specification. */
 	#taking({ spec }: { readonly spec: JsonObject }): Jobs {
-		return isAlone(spec) ? this.#own : this.#member();
+		return isSingleOrganization(spec) ? this.#own : this.#member();
 	}
 
 	/** Returns the service that has this job. */
@@ -155,6 +155,6 @@ export class AllJobs implements JobService {
 }
 
 /** Whether a specification names a single-organization technique. The technique validates the rest. */
-function isAlone({ technique }: JsonObject): boolean {
+function isSingleOrganization({ technique }: JsonObject): boolean {
 	return ALL_TECHNIQUES.some(({ name, alone }) => name === technique && alone);
 }

@@ -14,7 +14,7 @@ import type { Budgets } from "../budget/budgets.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { NodeMetrics } from "../logging/metrics.ts";
 import type { Network } from "../network/port.ts";
-import { DivergedSites, endsJobHere } from "./runs/failures.ts";
+import { DivergedJobs, endsJobHere } from "./runs/failures.ts";
 import { agreementEvent, type JobEventData, restartEvent } from "./runs/jobEvents.ts";
 import type { FinishedRound, RoundModel } from "./runs/run.ts";
 import type { Runs } from "./runs/runs.ts";
@@ -78,7 +78,7 @@ export class JobProgress {
 	readonly #announcedMs = new Map<string, number>();
 	/** Jobs that were reported to exceed their epsilon since this start. */
 	readonly #exceeding = new Set<string>();
-	readonly #diverged = new DivergedSites();
+	readonly #diverged = new DivergedJobs();
 
 	constructor(options: JobProgressOptions, parts: JobParts) {
 		this.#options = options;

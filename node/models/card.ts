@@ -21,25 +21,28 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 	const facts = factsOf(record);
 	const { description } = spec.data;
 	const shown = informative(shownMetrics(facts));
-	const isAlone = facts.participants === 1;
+	const isSingleOrganization = facts.participants === 1;
 	return {
 		job: { name: job.name, id: job.jobId },
 		federation: { name: job.federation, members: facts.participants },
 		rounds: { completed: record.round, planned: spec.training.rounds },
 		data: {
-			description: `${spec.description ?? `Dataset "${spec.data.set}"`}, with schema "${description.name}"; the records stayed ${isAlone ? "at the organization" : `with the ${facts.participants} participants`}.`,
+			description: `${spec.description ?? `Dataset "${spec.data.set}"`}, with schema "${description.name}"; the records stayed ${isSingleOrganization ? "at the organization" : `with the ${facts.participants} participants`}.`,
 			features: featureLines(description, isTreeJob(spec)),
 			label: labelLine(description, isTreeJob(spec) ? tableOf(spec) : modelOf(spec)),
 		},
 		privacy: privacyOf(spec, facts),
 		// A model stores the federated form of its job, even if a single organization trained it.
-		disclosure: stateDisclosure(isAlone ? { ...spec, technique: "differential_privacy" } : spec, {
-			nameOf: (peer) => peer,
-		}),
+		disclosure: stateDisclosure(
+			isSingleOrganization ? { ...spec, technique: "differential_privacy" } : spec,
+			{
+				nameOf: (peer) => peer,
+			},
+		),
 		backend: job.backend,
 		...cardMetrics(spec, shown),
 		metricNotes: metricNotes(spec, shown, record.round),
-		limits: [...mechanismLimits(spec, isAlone), ...startLimits(spec), ...trainerLimits(spec)],
+		limits: [...mechanismLimits(spec, isSingleOrganization), ...startLimits(spec), ...trainerLimits(spec)],
 		files: {},
 	};
 }
@@ -62,7 +65,7 @@ function privacyOf(spec: ModelSpec, { epsilonSpent, delta }: ModelFacts): ModelC
 	];
 }
 
-function mechanismLimits(spec: ModelSpec, isAlone: boolean): string[] {
+function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean): string[] {
 	const { privacy } = spec;
 	if (privacy.mechanism === "none") {
 		if (traitsOf(spec).showsContributions)
@@ -80,7 +83,7 @@ function mechanismLimits(spec: ModelSpec, isAlone: boolean): string[] {
 			? "The privacy unit is one organization's entire dataset. Whether and when the organization took part is not hidden."
 			: "The privacy unit is one record of one participant. A person with several records incurs their combined privacy loss. Properties of a participant's dataset as a whole, such as its size and label distribution, are not hidden.";
 	return [
-		...(isAlone ? [] : [noise]),
+		...(isSingleOrganization ? [] : [noise]),
 		unit,
 		"Epsilon covers this job only. Other jobs on the same records add to it, as recorded in the organization's budget ledger.",
 		"The guarantee does not cover how long training took, who took part, or when.",

@@ -31,7 +31,7 @@ import { ShareFile } from "./shareFile.ts";
 
 const CHANNEL = "keys";
 /** The journal record kind for write-ahead records. */
-const PROMISES = "threshold-key";
+const WRITE_AHEAD_KIND = "threshold-key";
 
 export interface KeyringOptions {
 	readonly self: SigningKey;
@@ -69,7 +69,7 @@ export class Keyring {
 		const machine = new ThresholdKeys({
 			self,
 			chain,
-			promises: records.get(PROMISES) ?? [],
+			promises: records.get(WRITE_AHEAD_KIND) ?? [],
 			secrets,
 			random: randomBytes,
 			unixMs: Date.now,
@@ -205,7 +205,7 @@ export class Keyring {
 		return this.#write(async () => {
 			await this.#enterChange();
 			if (!isSecret) {
-				await this.#options.journal.append(PROMISES, record);
+				await this.#options.journal.append(WRITE_AHEAD_KIND, record);
 				return;
 			}
 			await this.#file.write(record);

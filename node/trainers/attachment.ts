@@ -42,7 +42,7 @@ export interface OwnedMessage extends TrainerMessage {
 	readonly free?: () => void;
 }
 
-interface OpenQuestion extends Question {
+interface OpenRequest extends Question {
 	/** How many times the request was sent. */
 	sent: number;
 	readonly settle: PromiseWithResolvers<TrainerMessage>;
@@ -52,7 +52,7 @@ interface OpenQuestion extends Question {
 export class Attachment {
 	readonly #name: string;
 	#attached: Attached | undefined;
-	#open: OpenQuestion | undefined;
+	#open: OpenRequest | undefined;
 	#lastId = 0;
 	/** The pending long poll. */
 	#waiting: ((question: Question | undefined) => void) | undefined;

@@ -24,7 +24,7 @@ type ToJob =
 	| { readonly id: number; readonly error: TransferredError };
 
 /** Creates the job thread's end of the port. */
-export function questionsOver(port: MessagePort, isChecked: boolean): Questioning {
+export function requestsOver(port: MessagePort, isChecked: boolean): Questioning {
 	const open = new Map<number, PromiseWithResolvers<TrainerMessage>>();
 	let last = 0;
 	const say = (message: FromJob, transfer: readonly ArrayBuffer[] = []) =>

@@ -10,7 +10,7 @@ import { AttachedTrainer } from "../../src/techniques/training/local/attachedTra
 import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
 import { trainingWorkerTasks } from "../../src/techniques/training/workerTasks.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
-import { questionsOver } from "./jobRequests.ts";
+import { requestsOver } from "./jobRequests.ts";
 
 /** A local training task, identified by name. */
 export interface AttachedTask {
@@ -42,7 +42,7 @@ serveTasks<AttachedTask | undefined, unknown>(async (asked) => {
 	if (asked === undefined) return { result: undefined };
 	const { job, name, task, port, isChecked } = asked;
 	site ??= openSite(job);
-	site.trainer.begin(questionsOver(port, isChecked));
+	site.trainer.begin(requestsOver(port, isChecked));
 	try {
 		return await (site.tasks as Record<string, Perform>)[name]!(job, task);
 	} finally {

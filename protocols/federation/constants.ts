@@ -9,15 +9,15 @@ export const CHAIN_PIECE_BYTES = 512 * 1024;
 /** Links in one message. */
 export const MAX_CHAIN_LINKS = 256;
 /** Requests to join that are kept open, shared equally among the members that may invite. */
-export const JOIN_PLACES = 512;
+export const JOIN_SLOTS = 512;
 /** Share of each member in a large federation. */
-export const MIN_JOIN_PLACES = 16;
+export const MIN_JOIN_SLOTS = 16;
 /** Open requests by one ticket; a candidate may try again with corrected data. */
 export const MAX_JOINS_PER_TICKET = 4;
 /** Expulsions and changes of the rules that one member has open; a newer one takes the place of its oldest. */
 export const MAX_MOTIONS = 8;
 /** Most that can be open when every member of the largest federation fills its places; a status names all. */
-export const MAX_OPEN_REQUESTS = (MIN_JOIN_PLACES + MAX_MOTIONS + 1) * MAX_MEMBERS;
+export const MAX_OPEN_REQUESTS = (MIN_JOIN_SLOTS + MAX_MOTIONS + 1) * MAX_MEMBERS;
 /** The hourly limit on a member's new requests, and separately on those from its invitations. */
 export const HOURLY_REQUESTS = 256;
 /** Members asked for news in one gossip period. */

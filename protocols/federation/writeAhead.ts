@@ -4,12 +4,12 @@ import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts"
 import { AlthingError } from "../../crypto/error.ts";
 import { keptSchema, signedStatementSchema } from "../decision/index.ts";
 import { changeRequestSchema, verdictSchema } from "./charter/changeRequest.ts";
-import { earlierVotePromiseSchema } from "./version/earlierVotes.ts";
+import { earlierVoteRecordSchema } from "./version/earlierVotes.ts";
 import { proposalSchema } from "./version/proposal.ts";
 
 const version = z.int().min(1);
 
-const promiseSchema = z.discriminatedUnion("kind", [
+const writeAheadSchema = z.discriminatedUnion("kind", [
 	/** This member's statement or a certificate. A vote includes its proposal, if known. */
 	z.strictObject({
 		kind: z.literal("decision"),
@@ -29,12 +29,12 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("verdict"), verdict: verdictSchema }),
 	/** This node's own request to join, repeated until it is a member. */
 	z.strictObject({ kind: z.literal("joining"), request: changeRequestSchema }),
-	earlierVotePromiseSchema,
+	earlierVoteRecordSchema,
 	/** Written before protocol 2, when votes could prove that nothing would be decided; of no use any more. */
 	z.looseObject({ kind: z.literal("dead") }),
 ]);
 
-export type FederationWriteAhead = z.infer<typeof promiseSchema>;
+export type FederationWriteAhead = z.infer<typeof writeAheadSchema>;
 
 /** Returns the charter version that a write-ahead record concerns, if any. */
 export function versionOf(promise: FederationWriteAhead): number | undefined {
@@ -51,7 +51,7 @@ export function encodeWriteAhead(promise: FederationWriteAhead): Uint8Array {
  */
 export function decodeWriteAhead(bytes: Uint8Array): FederationWriteAhead {
 	try {
-		return promiseSchema.parse(decodeCanonical(bytes, 4 * 1024 * 1024));
+		return writeAheadSchema.parse(decodeCanonical(bytes, 4 * 1024 * 1024));
 	} catch (cause) {
 		throw new AlthingError(
 			"federation.corrupt_promise",

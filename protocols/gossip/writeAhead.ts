@@ -6,14 +6,14 @@ import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { PersistedStep } from "../contract.ts";
 import { hashBytes } from "../wire.ts";
 
-const promiseSchema = z.discriminatedUnion("kind", [
+const writeAheadSchema = z.discriminatedUnion("kind", [
 	/** The state that a round starts from. */
 	z.strictObject({ kind: z.literal("at"), round: z.int().min(0), state: hashBytes }),
 	/** The one model that this node releases in a round: charged, and signed at most once. */
 	z.strictObject({ kind: z.literal("released"), round: z.int().min(0), model: hashBytes }),
 ]);
 
-export type GossipWriteAhead = z.infer<typeof promiseSchema>;
+export type GossipWriteAhead = z.infer<typeof writeAheadSchema>;
 
 export function standsAt(round: number, state: Uint8Array): PersistedStep {
 	return { record: encodeCanonical({ kind: "at", round, state: sha256(state) }), blob: state };
@@ -25,7 +25,7 @@ export function releases(round: number, model: Uint8Array): PersistedStep {
 
 /** @throws AlthingError `gossip.bad_record` when a journal record is not one of this protocol's. */
 export function decodeWriteAhead(record: Uint8Array): GossipWriteAhead {
-	const parsed = promiseSchema.safeParse(decodeCanonical(record));
+	const parsed = writeAheadSchema.safeParse(decodeCanonical(record));
 	if (parsed.success) return parsed.data;
 	throw new AlthingError("gossip.bad_record", "a journal record of a gossip job cannot be read", {
 		issue: parsed.error.issues[0]?.message,

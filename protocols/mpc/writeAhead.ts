@@ -11,7 +11,7 @@ import { hashBytes } from "../wire.ts";
 
 const stage = z.int().min(0);
 
-const promiseSchema = z.discriminatedUnion("kind", [
+const writeAheadSchema = z.discriminatedUnion("kind", [
 	/** Messages that depend on this party's inputs leave in the current attempt. */
 	z.strictObject({ kind: z.literal("shared"), stage }),
 	/** The current attempt was given up because a party restarted. */
@@ -32,8 +32,8 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("opened"), stage, result: hashBytes }),
 ]);
 
-type MpcPromise = z.infer<typeof promiseSchema>;
-export type StoredStage = Omit<Extract<MpcPromise, { kind: "stored" }>, "kind">;
+type MpcWriteAhead = z.infer<typeof writeAheadSchema>;
+export type StoredStage = Omit<Extract<MpcWriteAhead, { kind: "stored" }>, "kind">;
 
 /** An attempt that was given up, and the party whose restart ended it. */
 export interface Restart {
@@ -61,12 +61,12 @@ export function opens(at: number, result: Uint8Array): PersistedStep {
 	return { record: encode({ kind: "opened", stage: at, result: sha256(result) }), blob: result };
 }
 
-function encode(promise: MpcPromise): Uint8Array {
+function encode(promise: MpcWriteAhead): Uint8Array {
 	return encodeCanonical(promise as never);
 }
 
-function decodeWriteAhead(record: Uint8Array): MpcPromise {
-	const parsed = promiseSchema.safeParse(decodeCanonical(record));
+function decodeWriteAhead(record: Uint8Array): MpcWriteAhead {
+	const parsed = writeAheadSchema.safeParse(decodeCanonical(record));
 	if (parsed.success) return parsed.data;
 	throw badRecord();
 }
@@ -116,12 +116,12 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 }
 
 /** Journals of earlier versions may have a stage's `complete` just before the `stored` of the same step. */
-function isOvertaken(promise: MpcPromise, before: MpcPromise | undefined): boolean {
+function isOvertaken(promise: MpcWriteAhead, before: MpcWriteAhead | undefined): boolean {
 	return promise.kind === "stored" && before?.kind === "complete" && before.stage === promise.stage;
 }
 
-function inOrder(promises: readonly MpcPromise[]): MpcPromise[] {
-	const ordered: MpcPromise[] = [];
+function inOrder(promises: readonly MpcWriteAhead[]): MpcWriteAhead[] {
+	const ordered: MpcWriteAhead[] = [];
 	for (const promise of promises)
 		ordered.splice(isOvertaken(promise, ordered.at(-1)) ? -1 : ordered.length, 0, promise);
 	return ordered;
@@ -130,7 +130,7 @@ function inOrder(promises: readonly MpcPromise[]): MpcPromise[] {
 /** Detects a job's completed stages in a stream of journal records. */
 export class CompleteStages {
 	#stored: StoredStage | undefined;
-	#last: MpcPromise | undefined;
+	#last: MpcWriteAhead | undefined;
 
 	/** @throws AlthingError `mpc.bad_record` */
 	take(record: Uint8Array): StoredStage | undefined {

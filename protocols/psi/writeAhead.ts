@@ -19,7 +19,7 @@ export const learnedSchema = z.strictObject({
 });
 export type Learned = z.infer<typeof learnedSchema>;
 
-const promiseSchema = z.discriminatedUnion("kind", [
+const writeAheadSchema = z.discriminatedUnion("kind", [
 	/** This party has answered the other party's list, which counts toward the limit on answers. */
 	z.strictObject({
 		kind: z.literal("answered"),
@@ -33,7 +33,7 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	/** Both parties are done, and no further request is answered. */
 	z.strictObject({ kind: z.literal("complete") }),
 ]);
-export type PsiWriteAhead = z.infer<typeof promiseSchema>;
+export type PsiWriteAhead = z.infer<typeof writeAheadSchema>;
 
 export function encodeWriteAhead(promise: PsiWriteAhead): Uint8Array {
 	return encodeCanonical(promise as never);
@@ -80,7 +80,7 @@ export function paidAnswerIn(record: Uint8Array): number | undefined {
 }
 
 function decodeWriteAhead(record: Uint8Array): PsiWriteAhead {
-	const parsed = promiseSchema.safeParse(decodeCanonical(record));
+	const parsed = writeAheadSchema.safeParse(decodeCanonical(record));
 	if (parsed.success) return parsed.data;
 	throw new AlthingError("psi.bad_record", "a journal record of a set intersection cannot be read");
 }

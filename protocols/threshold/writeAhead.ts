@@ -12,7 +12,7 @@ import { certifiedEpochSchema, epochRecordSchema, MAX_HOLDERS } from "./epoch.ts
 import { proofSchema } from "./proofs.ts";
 
 /** An epoch with its dealings takes 6.5 MB at the largest threshold. */
-const MAX_PROMISE_BYTES = 8 * 1024 * 1024;
+const MAX_WRITE_AHEAD_BYTES = 8 * 1024 * 1024;
 
 const holderIndex = z.int().min(1).max(MAX_HOLDERS);
 const dealings = z.array(dealingSchema).max(MAX_HOLDERS);
@@ -26,7 +26,7 @@ const secretsSchema = z.strictObject({
 	dealt: z.array(z.strictObject({ dealing: hashBytes, values: secretValuesSchema })),
 });
 
-const keyPromiseSchema = z.discriminatedUnion("kind", [
+const keyWriteAheadSchema = z.discriminatedUnion("kind", [
 	secretsSchema,
 	/** This member's dealing for an epoch. Sending a different one would be equivocation. */
 	z.strictObject({ kind: z.literal("dealt"), plan: hashBytes, dealing: hashBytes }),
@@ -65,7 +65,7 @@ const keyPromiseSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("proof"), proof: proofSchema, peer: peerId, what: z.string() }),
 ]);
 
-export type KeyWriteAhead = z.infer<typeof keyPromiseSchema>;
+export type KeyWriteAhead = z.infer<typeof keyWriteAheadSchema>;
 export type KeySecrets = z.infer<typeof secretsSchema>;
 export type DecisionWriteAhead = Extract<KeyWriteAhead, { kind: "decision" }>;
 
@@ -76,7 +76,7 @@ export function encodeKeyWriteAhead(promise: KeyWriteAhead): Uint8Array {
 /** @throws AlthingError `keys.corrupt_promise`; a node that has lost its write-ahead records must not vote */
 export function decodeKeyWriteAhead(encoded: Uint8Array): KeyWriteAhead {
 	try {
-		return keyPromiseSchema.parse(decodeCanonical(encoded, MAX_PROMISE_BYTES));
+		return keyWriteAheadSchema.parse(decodeCanonical(encoded, MAX_WRITE_AHEAD_BYTES));
 	} catch {
 		// The cause is left out: it may quote a secret.
 		throw new AlthingError(

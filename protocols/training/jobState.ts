@@ -35,6 +35,6 @@ export function hashOfState(state: JobState): Uint8Array {
 	return state instanceof Uint8Array ? sha256(state) : state.hash;
 }
 
-export function screeningFrom(state: JobState, { screening }: Screened): ValidationRules | undefined {
+export function validationRulesFrom(state: JobState, { screening }: Screened): ValidationRules | undefined {
 	return state instanceof Uint8Array ? screening?.(state) : state.screening;
 }

@@ -22,7 +22,7 @@ import { type Electorate, type QuorumRule, quorumOfAll, quorumOfMostCohorts } fr
 import { rankMembers } from "../election/index.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { TrainingJobOptions } from "./contract.ts";
-import { screeningFrom } from "./jobState.ts";
+import { validationRulesFrom } from "./jobState.ts";
 import { canBeSecured, cohortOfSelected } from "./selectedCohort.ts";
 
 export class RoundRules {
@@ -64,8 +64,8 @@ export class RoundRules {
 		return this.#leaders[iteration % this.#leaders.length] as PeerId;
 	}
 
-	get #screening(): ReturnType<typeof screeningFrom> {
-		return this.#isEvaluation ? undefined : screeningFrom(this.#checkpoint.state, this.#options);
+	get #screening(): ReturnType<typeof validationRulesFrom> {
+		return this.#isEvaluation ? undefined : validationRulesFrom(this.#checkpoint.state, this.#options);
 	}
 
 	/**

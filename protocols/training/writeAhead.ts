@@ -10,7 +10,7 @@ import { bytesUpTo, hashBytes, peerId } from "../wire.ts";
 import { certifiedResultSchema } from "./certified.ts";
 import { roundResultSchema } from "./result.ts";
 
-const promiseSchema = z.discriminatedUnion("kind", [
+const writeAheadSchema = z.discriminatedUnion("kind", [
 	/** This node's statements and certificates in the decision on a round's sum. */
 	z.strictObject({
 		kind: z.literal("sum"),
@@ -50,7 +50,7 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	}),
 ]);
 
-export type TrainingWriteAhead = z.infer<typeof promiseSchema>;
+export type TrainingWriteAhead = z.infer<typeof writeAheadSchema>;
 
 export function encodeWriteAhead(promise: TrainingWriteAhead, blob?: ByteParts): PersistedStep<ByteParts> {
 	const record = encodeCanonical(promise as never);
@@ -59,7 +59,7 @@ export function encodeWriteAhead(promise: TrainingWriteAhead, blob?: ByteParts):
 
 /** @throws AlthingError `training.bad_record` if the record does not belong to this protocol */
 export function decodeWriteAhead(record: Uint8Array): TrainingWriteAhead {
-	const parsed = promiseSchema.safeParse(decodeCanonical(record, record.length));
+	const parsed = writeAheadSchema.safeParse(decodeCanonical(record, record.length));
 	if (!parsed.success) {
 		throw new AlthingError("training.bad_record", "a journal record of a training job cannot be read", {
 			issue: parsed.error.issues[0]?.message,

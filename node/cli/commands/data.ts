@@ -57,8 +57,8 @@ export function registerData(program: Command, bind: Bind): void {
 			.option("--reason <text>", "justification for --budget-of, recorded in the audit log")
 			.option("--accept", "register the data even if its values do not seem to match the schema"),
 		async ({ client, out }, [name = "", path = ""], options) => {
-			const { addDataset, namedDescription } = await import("../data/addDataset.ts");
-			const description = await namedDescription(options.description);
+			const { addDataset, namedSchema } = await import("../data/addDataset.ts");
+			const description = await namedSchema(options.description);
 			const node = await client();
 			const stream = options.stream ?? false;
 			const isAddress = /^[a-z][a-z0-9]*:\/\//.test(path);

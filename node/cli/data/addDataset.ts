@@ -11,7 +11,7 @@ const POLL_MS = 250;
  * Resolves `--schema` to a catalog name or the contents of a schema file.
  * @throws AlthingError as `readSchemaFile`
  */
-export async function namedDescription(option: string): Promise<string | JsonObject> {
+export async function namedSchema(option: string): Promise<string | JsonObject> {
 	if (!/[/\\]|\.(ya?ml|json)$/i.test(option)) return option;
 	const { readSchemaFile } = await import("./schemaFile.ts");
 	return (await readSchemaFile(option)).written;

@@ -6,14 +6,14 @@ import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
 import { lookInto } from "../../data/describing/fileLook.ts";
 import {
-	type DescriptionChoice,
 	likelyLabel,
 	openIn,
 	proposalText,
+	type SchemaChoice,
 	unitIn,
 } from "../../data/describing/proposal.ts";
 import type { Output } from "../common/output.ts";
-import { askDescription } from "./describeWizard.ts";
+import { askSchema } from "./describeWizard.ts";
 
 export interface DescribeOptions {
 	readonly name?: string;
@@ -60,7 +60,7 @@ export async function describeFile(
 		});
 	return { text, isComplete: openIn(parse(text)).length === 0 };
 
-	function unasked(): DescriptionChoice {
+	function unasked(): SchemaChoice {
 		const told = looks.find((look) => look.name === label) ?? likelyLabel(looks);
 		return {
 			name,
@@ -69,10 +69,10 @@ export async function describeFile(
 		};
 	}
 
-	async function asked(): Promise<DescriptionChoice> {
+	async function asked(): Promise<SchemaChoice> {
 		const terminal = createInterface({ input: process.stdin, output: process.stderr });
 		try {
-			return await askDescription(name, looks, (question) => terminal.question(question), label);
+			return await askSchema(name, looks, (question) => terminal.question(question), label);
 		} finally {
 			terminal.close();
 		}

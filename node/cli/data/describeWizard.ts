@@ -1,11 +1,6 @@
 /** Prompts for a dataset's schema, column by column. */
 import type { ColumnLook } from "../../data/describing/fileLook.ts";
-import {
-	type ColumnChoice,
-	type DescriptionChoice,
-	likelyLabel,
-	unitIn,
-} from "../../data/describing/proposal.ts";
+import { type ColumnChoice, likelyLabel, type SchemaChoice, unitIn } from "../../data/describing/proposal.ts";
 
 /** Shows a question and resolves with the answer, an empty one for Enter. */
 export type Ask = (question: string) => Promise<string>;
@@ -16,12 +11,12 @@ const KINDS = ["number", "category", "yes-no", "date", "ignore"] as const;
  * Prompts for each column. Skipped answers remain as placeholders in the file.
  * @param label the label column, if already chosen
  */
-export async function askDescription(
+export async function askSchema(
 	name: string,
 	looks: readonly ColumnLook[],
 	ask: Ask,
 	label?: string,
-): Promise<DescriptionChoice> {
+): Promise<SchemaChoice> {
 	await ask(
 		"Your answers become public: every member of the federation can read the schema, and models include it.\nAnswer from public knowledge, never by looking at the records. Press Enter to skip a question. [Enter] ",
 	);
@@ -35,7 +30,7 @@ async function labelOf(
 	looks: readonly ColumnLook[],
 	ask: Ask,
 	chosen: string | undefined,
-): Promise<DescriptionChoice["label"]> {
+): Promise<SchemaChoice["label"]> {
 	const likely = chosen ?? likelyLabel(looks)?.name ?? "";
 	const column =
 		chosen ??

@@ -20,7 +20,7 @@ import { findSheet } from "../../data/files/workbook/sheetText.ts";
 import { featureOf, labelOf } from "../../data/measuring/measuredSchema.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Session } from "../common/session.ts";
-import { addDataset, namedDescription } from "../data/addDataset.ts";
+import { addDataset, namedSchema } from "../data/addDataset.ts";
 import { exportModel, type WrittenFile } from "../models/modelExport.ts";
 import { againstMajority, constantWarning } from "./baseline.ts";
 import { cardText } from "./cardText.ts";
@@ -156,7 +156,7 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 /** Returns the dataset to train on, reusing the file's registration if one matches. */
 async function prepare(run: Run): Promise<Prepared> {
 	const { client, path, options } = run;
-	const given = options.description === undefined ? undefined : await namedDescription(options.description);
+	const given = options.description === undefined ? undefined : await namedSchema(options.description);
 	const wanted =
 		typeof given === "string" ? catalog.get(given)?.description : datasetSchemaShape.safeParse(given).data;
 	if (wanted !== undefined && !hasLabel(wanted, options.label))
@@ -192,7 +192,7 @@ async function prepare(run: Run): Promise<Prepared> {
 			description: given,
 			stream,
 			accept: true,
-			...formatsAlone(options),
+			...formatOptionsOf(options),
 			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 		});
 		run.warnings.push(...(added.warnings ?? []));
@@ -226,7 +226,7 @@ function reuseWarnings(dataset: string, { ignore = [] }: DatasetSchema, options:
 	const left = ignore.filter((name) => !isAsked(name) && !isIdentifierName(name));
 	const effects = [
 		...(left.length === 0 ? [] : [`its schema leaves out ${left.join(", ")}`]),
-		...(Object.keys(formatsAlone(options)).length === 0
+		...(Object.keys(formatOptionsOf(options)).length === 0
 			? []
 			: ["it keeps the formats that it was registered with"]),
 	];
@@ -237,7 +237,7 @@ function reuseWarnings(dataset: string, { ignore = [] }: DatasetSchema, options:
 }
 
 /** The options that state formats, without the others. */
-function formatsAlone(options: TrainOptions): StatedFormats {
+function formatOptionsOf(options: TrainOptions): StatedFormats {
 	return overriding({}, options);
 }
 

@@ -25,7 +25,7 @@ import { pageOfRecords } from "./recordPages.ts";
 type Call = Pick<CallContext, "caller" | "signal">;
 type Declared = z.infer<typeof schemas.declared>;
 
-export class ControlOffice implements ControlService {
+export class LocalControlService implements ControlService {
 	readonly monitor: Monitor;
 	readonly #store: ControlParts["store"];
 

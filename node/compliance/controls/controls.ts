@@ -5,7 +5,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ControlService } from "../../api/compliance/controls.ts";
-import type { ControlOffice } from "./controlService.ts";
+import type { LocalControlService } from "./controlService.ts";
 import type { ControlParts } from "./parts.ts";
 
 /** The pause between passes, so that one pass covers many rounds. */
@@ -21,9 +21,11 @@ export function startControls(parts: ControlParts, pauseMs = PAUSE_MS): Controls
 	const { audit } = parts.store;
 	const stopping = new AbortController();
 	const { signal } = stopping;
-	let loaded: Promise<ControlOffice> | undefined;
+	let loaded: Promise<LocalControlService> | undefined;
 	const office = () => {
-		loaded ??= import("./controlService.ts").then(({ ControlOffice }) => new ControlOffice(parts, signal));
+		loaded ??= import("./controlService.ts").then(
+			({ LocalControlService }) => new LocalControlService(parts, signal),
+		);
 		return loaded;
 	};
 

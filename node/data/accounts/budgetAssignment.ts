@@ -2,7 +2,7 @@
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { SplitRecords } from "../../budget/budgets.ts";
 import type { ReadDataset } from "../firstReading.ts";
-import { accountOf, dealingOf, type RegisteredDataset } from "../registered.ts";
+import { accountOf, type RegisteredDataset, splitIdOf } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
 import { type BudgetOverride, chooseBudget, type Lookup } from "./budgetChoice.ts";
 import type { Found, RecordIndex } from "./recordIndex.ts";
@@ -41,7 +41,7 @@ export async function assignBudget(
 			? await index.find(read.dataset, read.sketch)
 			: { matches: [{ dataset: original.name, account: accountOf(original) }], uncompared: [] };
 	const sameAs = chooseBudget(name, { matches, twin: read.twin }, override, lookup);
-	const dealing = dealingOf(read.dataset);
+	const dealing = splitIdOf(read.dataset);
 	const account = await openAccount(name, {
 		dealing,
 		sameAs,

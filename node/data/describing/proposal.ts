@@ -24,7 +24,7 @@ export interface ColumnChoice {
 	readonly isLenient?: boolean;
 }
 
-export interface DescriptionChoice {
+export interface SchemaChoice {
 	/** The name of the schema. */
 	readonly name: string;
 	readonly label:
@@ -48,7 +48,7 @@ const ABOUT = ` Dataset schema. All participating organizations need these colum
    missing  the value used for an empty cell, or ${MIDDLE} for the midpoint of the bounds; omit it to reject such records`;
 
 /** Returns the schema template as commented YAML. */
-export function proposalText({ name, label, columns, columnOrder }: DescriptionChoice): string {
+export function proposalText({ name, label, columns, columnOrder }: SchemaChoice): string {
 	const features = columns.filter(({ name: column, kind }) => kind !== "names" && column !== label.column);
 	const ignored = columns.filter(({ name: column, kind }) => kind === "names" && column !== label.column);
 	const document = new Document({

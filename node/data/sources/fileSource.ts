@@ -5,7 +5,7 @@ import { fileKind } from "../files/fileKind.ts";
 import { needsCopy, utf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
 import { type EngineLimits, type LockedEngine, openLockedEngine } from "./engine/lockedEngine.ts";
-import { plainPlaces, type Table } from "./engine/table.ts";
+import { plainIndexes, type Table } from "./engine/table.ts";
 import { openIdx } from "./idxSource.ts";
 import type { FileLocation } from "./location.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
@@ -19,7 +19,7 @@ export interface FileOptions extends TableSourceOptions {
 }
 
 type OpenedFile = Pick<FileLocation, "kind" | "path" | "format" | "records" | "texts">;
-type PlainPlaces = (columns: ReturnType<typeof textColumns>) => ReadonlySet<number>;
+type PlainIndexes = (columns: ReturnType<typeof textColumns>) => ReadonlySet<number>;
 
 /** @throws AlthingError `data.*`: see openTable, and sourceColumns */
 export async function openFile(
@@ -31,7 +31,7 @@ export async function openFile(
 	// Release 0.1 supported only numeric columns.
 	const texts = file.format === undefined ? [] : file.texts;
 	const { table, engine } = await openTable(file, options, (columns) =>
-		plainPlaces(description, columns, `Data file ${file.path}`, texts),
+		plainIndexes(description, columns, `Data file ${file.path}`, texts),
 	);
 	try {
 		return new TableSource(engine, table, description, options);
@@ -49,7 +49,7 @@ export async function openFile(
 export async function openTable(
 	{ kind, path, format: known, records }: OpenedFile,
 	{ limits, copiesFolder }: Omit<FileOptions, "raw">,
-	plain: PlainPlaces = () => new Set(),
+	plain: PlainIndexes = () => new Set(),
 ): Promise<{ readonly table: Table; readonly engine: LockedEngine }> {
 	if (kind === "csv") return openText(path, known, { limits, copiesFolder }, plain);
 	const engine = await openLockedEngine([path], limits);
@@ -69,7 +69,7 @@ async function openText(
 	path: string,
 	known: TextFormat | undefined,
 	{ limits, copiesFolder }: Omit<FileOptions, "raw">,
-	plain: PlainPlaces,
+	plain: PlainIndexes,
 ): Promise<{ readonly table: Table; readonly engine: LockedEngine }> {
 	const format = known ?? (await formerFormat({ path, gzip: (await fileKind(path)).gzip }));
 	const text = { ...format, path };

@@ -50,7 +50,7 @@ export function charterMinimumOf(
 }
 
 /** Returns the minimum number of participants that the charter and the job's aggregation require. */
-export function leastParticipants(spec: ResolvedSpecification, charter: Charter): number {
+export function minParticipantsOf(spec: ResolvedSpecification, charter: Charter): number {
 	return Math.max(charter.rules.minimumCohort, traitsOf(spec).sums === "none" ? 0 : MIN_ADDING);
 }
 

@@ -27,7 +27,7 @@ type ComputationOutput =
  * Reports a computation's output as a run event.
  * @param what the computation's name in messages
  */
-export async function tellOf(
+export async function reportOutput(
 	output: ComputationOutput,
 	{ onEvent, onFailed, self }: Pick<RunSurroundings, "onEvent" | "onFailed" | "self">,
 	what: string,

@@ -42,7 +42,7 @@ export function endsJobHere(code: string): boolean {
 const PHASES = 6;
 
 /** Tracks jobs whose local training diverged and that have completed no round since. */
-export class DivergedSites {
+export class DivergedJobs {
 	readonly #since = new Map<string, { readonly atMs: number; readonly error: AlthingError }>();
 
 	/** @param code the reason that this node withdrew from a round */

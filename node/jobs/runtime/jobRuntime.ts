@@ -27,7 +27,7 @@ import { MachineDriver } from "../../machineDriver.ts";
 import type { Packet } from "../../network/port.ts";
 import type { Planner } from "../admission/acceptance.ts";
 import { largestDeclared } from "../admission/declaredSize.ts";
-import { declaredFor, leastParticipants, participationOf } from "../admission/selection.ts";
+import { declaredFor, minParticipantsOf, participationOf } from "../admission/selection.ts";
 import { channelOf, type Generation, type Run, type RunEvent, type RunSurroundings } from "../runs/run.ts";
 import type { Runs } from "../runs/runs.ts";
 
@@ -114,7 +114,7 @@ export class JobRuntime {
 			proposal,
 			electorate: electorateOf(around.charter),
 			characteristics: declaredFor(traitsOf(this.spec).selection, around.characteristics),
-			minimumCohort: leastParticipants(this.spec, around.charter),
+			minimumCohort: minParticipantsOf(this.spec, around.charter),
 			gatherMs: around.gatherMs,
 			leaderTimeoutMs: 3000,
 			joinable: traitsOf(this.spec).joinable,

@@ -100,7 +100,7 @@ export class RoundHistory {
 			budgetId.endsWith(`/${jobId}`),
 		);
 		for (const content of missing)
-			await this.put(jobId, toldByJournal(content, executions, job?.startedAt ?? job?.createdAt));
+			await this.put(jobId, roundFromJournal(content, executions, job?.startedAt ?? job?.createdAt));
 	}
 }
 
@@ -113,7 +113,7 @@ function keyOf(jobId: string, round?: number): string {
  * Rebuilds a round's view from the journal, which has no byte counts and only the times of local mechanism
  * executions. A round without this node's input gets the finish time of the round before it.
  */
-function toldByJournal(
+function roundFromJournal(
 	{ round, attempt, survivors, coordinator, excluded, leftOut, metrics }: ProvenRound,
 	executions: readonly MechanismExecution[],
 	startedAt = new Date(0).toISOString(),

@@ -14,11 +14,11 @@ const METHOD = "round-wait";
 /** The coordinator is asked only about rounds older than this, and at most this often per job. */
 const SLOW_MS = 2000;
 const TIMEOUT_MS = 1500;
-const MAX_TOLD = 256;
+const MAX_AWAITED = 256;
 const MAX_BODY_BYTES = 32 * 1024;
 
 const answerSchema = z
-	.strictObject({ round: z.int(), step: z.enum(STEPS), awaited: z.array(z.string()).max(MAX_TOLD) })
+	.strictObject({ round: z.int(), step: z.enum(STEPS), awaited: z.array(z.string()).max(MAX_AWAITED) })
 	.nullable();
 type Answer = z.infer<typeof answerSchema>;
 type Job = Pick<JobRuntime, "jobId" | "participants" | "run">;
@@ -47,7 +47,7 @@ export class CoordinatorWaits {
 			const wait = job?.participants?.includes(from) ? job.run?.wait?.() : undefined;
 			if (wait?.coordinator !== network.self) return { body: encodeCanonical(null) };
 			const { round = 0, step, awaited } = wait;
-			return { body: encodeCanonical({ round, step, awaited: awaited.slice(0, MAX_TOLD) }) };
+			return { body: encodeCanonical({ round, step, awaited: awaited.slice(0, MAX_AWAITED) }) };
 		});
 	}
 

@@ -11,7 +11,7 @@ import { fittingFormat, treeFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
 import { codesOf, namedPredictions } from "../rows.ts";
-import type { TreeAnswers, TreeQuestion, TreeTask } from "./treeTasks.ts";
+import type { TreeAnswers, TreeRequest, TreeTask } from "./treeTasks.ts";
 
 export interface TreeOptions {
 	/** Runs `performOnTrees` in the worker pool. */
@@ -67,7 +67,7 @@ export class JobTrees implements JobModel {
 		return namedPredictions(outputs, rows.length, description);
 	}
 
-	async #ask<Question extends TreeQuestion>(question: Question): Promise<TreeAnswers[Question["kind"]]> {
+	async #ask<Question extends TreeRequest>(question: Question): Promise<TreeAnswers[Question["kind"]]> {
 		const { spec } = this.#source;
 		const task = {
 			spec,

@@ -22,7 +22,7 @@ import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
 
 type TreeFormat = (typeof treeFormats)[number];
 
-export type TreeQuestion =
+export type TreeRequest =
 	| { readonly kind: "card"; readonly facts: ModelCardFacts }
 	| { readonly kind: "artifacts"; readonly format: TreeFormat; readonly facts: ModelCardFacts }
 	| { readonly kind: "fileHashes" }
@@ -44,7 +44,7 @@ export interface TreeTask {
 	 * file.
 	 */
 	readonly header: readonly string[];
-	readonly question: TreeQuestion;
+	readonly question: TreeRequest;
 }
 
 /** @throws AlthingError `training.bad_state`, `learning.not_finite` */

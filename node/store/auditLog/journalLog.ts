@@ -101,7 +101,9 @@ export class JournalLog implements AuditLog {
 
 	async append<Type extends EntryType>(entry: NewEntry<Type>): Promise<Entry<Type>> {
 		if (this.#nextIndex === 0)
-			this.#write({ type: "log.began", facts: { earlierRecords: this.#earlierRecords } }).catch(toldByNext);
+			this.#write({ type: "log.began", facts: { earlierRecords: this.#earlierRecords } }).catch(
+				reportedByNextAppend,
+			);
 		return (await this.#write(entry as NewEntry)) as Entry<Type>;
 	}
 
@@ -127,7 +129,7 @@ export class JournalLog implements AuditLog {
 		if (tile === undefined || this.#lastTile.size === TILE_ENTRIES) {
 			const previous = tile && { hash: this.#lastTile.head().root, topics: tile.topics };
 			const mark: Mark = { journal: this.#journal.id, after, previous };
-			this.#journal.append(MARK_KIND, encodeCanonical(mark as never)).catch(toldByNext);
+			this.#journal.append(MARK_KIND, encodeCanonical(mark as never)).catch(reportedByNextAppend);
 			tile = { after, topics: noTopics() };
 			this.#tiles.push(tile);
 			this.#lastTile = new Frontier();
@@ -247,4 +249,4 @@ function entryOf(leaf: Uint8Array): Entry {
 }
 
 /** Ignores an append error. The journal rejects every later append too, so the next one reports it. */
-function toldByNext(): void {}
+function reportedByNextAppend(): void {}

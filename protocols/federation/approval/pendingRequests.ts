@@ -7,7 +7,7 @@ import { type CharterChain, requireSignedTicket } from "../charter/chain.ts";
 import { type ChangeRequest, requestIdOf, type Verdict, verifyVerdict } from "../charter/changeRequest.ts";
 import { MAX_CHANGES } from "../charter/charter.ts";
 import { type Ticket, ticketKey } from "../charter/ticket.ts";
-import { JOIN_PLACES, MAX_JOINS_PER_TICKET, MAX_MOTIONS, MIN_JOIN_PLACES } from "../constants.ts";
+import { JOIN_SLOTS, MAX_JOINS_PER_TICKET, MAX_MOTIONS, MIN_JOIN_SLOTS } from "../constants.ts";
 import type { PendingRequest } from "../outputs.ts";
 import type { Verified } from "../version/proposal.ts";
 import { RequestPace } from "./requestPace.ts";
@@ -120,7 +120,7 @@ export class PendingRequests implements Verified {
 		const open = [...this.#requests.values()].flatMap(({ request: { change } }) =>
 			change.kind === "join" && change.ticket.inviter === ticket.inviter ? [change.ticket] : [],
 		);
-		const places = Math.max(MIN_JOIN_PLACES, Math.floor(JOIN_PLACES / chain.head.members.length));
+		const places = Math.max(MIN_JOIN_SLOTS, Math.floor(JOIN_SLOTS / chain.head.members.length));
 		const sameTicket = open.filter((other) => ticketKey(other) === ticketKey(ticket));
 		if (sameTicket.length >= MAX_JOINS_PER_TICKET) throw tooMany("are pending for this ticket");
 		if (open.length >= places) throw tooMany("are pending for this member's invitations");

@@ -16,7 +16,7 @@ import { checkProposal, type Proposal, proposalSchema, type Verified } from "./p
 const MAX_VOTES_OF_ONE = 4;
 
 /** The stored form of a legacy vote. */
-export const earlierVotePromiseSchema = z.strictObject({
+export const earlierVoteRecordSchema = z.strictObject({
 	kind: z.literal("vote"),
 	ballot: ballotSchema,
 	proposal: proposalSchema.extend({ attempt: z.int().min(0), proposer: peerId, signature: signatureBytes }),

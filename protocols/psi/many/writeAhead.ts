@@ -5,7 +5,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { bytesUpTo, hashBytes } from "../../wire.ts";
 import { type Learned, learnedSchema } from "../writeAhead.ts";
 
-const promiseSchema = z.discriminatedUnion("kind", [
+const writeAheadSchema = z.discriminatedUnion("kind", [
 	/** One more session in which the hub is answered. `attempt`: its number; absent before sessions were numbered. */
 	z.strictObject({ kind: z.literal("answered"), attempt: z.int().min(1).optional() }),
 	/** At the hub: a session begins. `restarted`: place of the party whose restart caused it; absent for the first. */
@@ -18,9 +18,9 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	/** A record of one of several concurrent sessions, identified by its hub's index. */
 	z.strictObject({ kind: z.literal("part"), hub: z.int().min(0), record: bytesUpTo(1000) }),
 ]);
-type ManyPromise = z.infer<typeof promiseSchema>;
+type ManyWriteAhead = z.infer<typeof writeAheadSchema>;
 
-export function encodeWriteAhead(promise: ManyPromise): Uint8Array {
+export function encodeWriteAhead(promise: ManyWriteAhead): Uint8Array {
 	return encodeCanonical(promise as never);
 }
 
@@ -45,7 +45,7 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 	let common: Uint8Array | undefined;
 	let learned: Learned | undefined;
 	let isOver = false;
-	for (const promise of records.map(promiseIn)) {
+	for (const promise of records.map(decodeWriteAhead)) {
 		if (promise.kind === "answered") answers.push(promise.attempt);
 		else if (promise.kind === "began") sessions.push(promise.restarted);
 		else if (promise.kind === "found") common = promise.common;
@@ -65,21 +65,21 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 /** Records of one comparison among several. @throws AlthingError `psi.bad_record` */
 export function recordsOfPart(records: readonly Uint8Array[], hub: number): readonly Uint8Array[] {
 	return records
-		.map(promiseIn)
+		.map(decodeWriteAhead)
 		.flatMap((promise) => (promise.kind === "part" && promise.hub === hub ? [promise.record] : []));
 }
 
 /** Hashes (hex) of what the journal's records name. @throws AlthingError `psi.bad_record` */
 export function blobsNeeded(records: readonly Uint8Array[]): readonly string[] {
 	return records.flatMap((record) => {
-		const promise = promiseIn(record);
+		const promise = decodeWriteAhead(record);
 		if (promise.kind === "part") return blobsNeeded([promise.record]);
 		return promise.kind === "found" ? [toHex(promise.common)] : [];
 	});
 }
 
-function promiseIn(record: Uint8Array): ManyPromise {
-	const parsed = promiseSchema.safeParse(decodeCanonical(record));
+function decodeWriteAhead(record: Uint8Array): ManyWriteAhead {
+	const parsed = writeAheadSchema.safeParse(decodeCanonical(record));
 	if (parsed.success) return parsed.data;
 	throw new AlthingError("psi.bad_record", "a journal record of a set intersection cannot be read");
 }

@@ -160,7 +160,7 @@ export class TransferIntersection extends PairSession<TransferTask, TransferResu
 		const chunks = this.#ready.get(list);
 		if (chunks === undefined) {
 			if (this.#askedEarly.size < MAX_ASKED_EARLY) this.#askedEarly.add(`${list}/${chunk}`);
-		} else if (chunk < chunks && (!TELLS_OF_KEYS.has(list) || this.answer(out)))
+		} else if (chunk < chunks && (!REVEALS_MATCHES.has(list) || this.answer(out)))
 			this.work(out, `${list}/${chunk}`, { kind: "give", list, chunk });
 	}
 
@@ -188,4 +188,4 @@ export class TransferIntersection extends PairSession<TransferTask, TransferResu
 }
 
 /** The lists that reveal matches to the party that receives them. */
-const TELLS_OF_KEYS: ReadonlySet<TransferList> = new Set(["tags", "claims"]);
+const REVEALS_MATCHES: ReadonlySet<TransferList> = new Set(["tags", "claims"]);

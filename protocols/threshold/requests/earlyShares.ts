@@ -9,7 +9,7 @@ import type { MessageOf } from "./messages.ts";
  */
 export const KEPT_PARTS = 32;
 
-export class ToldParts {
+export class EarlyShares {
 	/** By holder, then by the value's id in hex. */
 	readonly #parts = new Map<PeerId, Map<string, MessageOf<"answer">>>();
 

@@ -14,7 +14,7 @@ import {
 import { type KeyShare, type Keyset, publicKey } from "../../../crypto/threshold/keyset.ts";
 import type { Effects, RandomBytes } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";
-import { ToldParts } from "./earlyShares.ts";
+import { EarlyShares } from "./earlyShares.ts";
 import { type HeldRequest, Holder, type Verdict } from "./holder.ts";
 import type { KeyRequestMessage, MessageOf } from "./messages.ts";
 import type { RequestEffects, RequestOutput, RequestProgress } from "./outputs.ts";
@@ -39,7 +39,7 @@ export class KeyRequests {
 	readonly #self: SigningKey;
 	readonly #holder: Holder;
 	readonly #requests = new Map<string, { readonly request: Request; repeatMs: number }>();
-	readonly #told = new ToldParts();
+	readonly #told = new EarlyShares();
 	#key: CurrentKey | undefined;
 
 	constructor(options: { readonly self: SigningKey; readonly random: RandomBytes }) {

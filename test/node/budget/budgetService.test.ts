@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { CallContext } from "../../../node/api/call.ts";
 import { budget, budgetAccount, budgetAudit, budgetReport } from "../../../node/api/data/budget.ts";
-import { BudgetOffice } from "../../../node/budget/budgetService.ts";
+import { LocalBudgetService } from "../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { gaussian, poissonSampled } from "../../../src/privacy/accounting/events.ts";
@@ -17,13 +17,13 @@ const context: CallContext = {
 let directory: string;
 let store: Store;
 let budgets: Budgets;
-let office: BudgetOffice;
+let office: LocalBudgetService;
 
 beforeEach(async () => {
 	directory = await mkdtemp(join(tmpdir(), "althing-office-"));
 	store = await openStore({ directory, key: new Uint8Array(32).fill(3) });
 	budgets = new Budgets({ journal: store.journal, records: [], defaults: { epsilon: 8, delta: 1e-5 } });
-	office = new BudgetOffice({ budgets, store, key: { peer: "us", sign: () => new Uint8Array() } });
+	office = new LocalBudgetService({ budgets, store, key: { peer: "us", sign: () => new Uint8Array() } });
 	await budgets.openAccount("patients");
 });
 afterEach(async () => {

@@ -7,7 +7,7 @@ import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
 import { backUp } from "../../../node/backup/backup.ts";
 import { restore } from "../../../node/backup/restore.ts";
-import { BudgetOffice } from "../../../node/budget/budgetService.ts";
+import { LocalBudgetService } from "../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
 import { PROOFS_KIND } from "../../../node/budget/restoredProofs.ts";
@@ -77,7 +77,7 @@ async function withNode<Result>(work: (budgets: Budgets, store: Store) => Promis
 }
 
 const audit = () =>
-	withNode((budgets, store) => new BudgetOffice({ budgets, store, key: keys as never }).audit());
+	withNode((budgets, store) => new LocalBudgetService({ budgets, store, key: keys as never }).audit());
 
 async function restored(): Promise<void> {
 	await backUp(directory, `${directory}-backup`);

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { earlierSplits } from "../../../node/data/earlierSplits.ts";
-import { dealingOf, type RegisteredDataset, registeredSchema } from "../../../node/data/registered.ts";
+import { type RegisteredDataset, registeredSchema, splitIdOf } from "../../../node/data/registered.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 
@@ -45,6 +45,6 @@ it("tells every way in which a data set was described, also of those that were r
 	await datasets.put("digits", second);
 	await datasets.put("others", registered("others"));
 	const found = await earlierSplits(store.journal);
-	expect(found.get("digits")).toEqual(new Set([dealingOf(first), dealingOf(second)]));
-	expect(found.get("others")).toEqual(new Set([dealingOf(first)]));
+	expect(found.get("digits")).toEqual(new Set([splitIdOf(first), splitIdOf(second)]));
+	expect(found.get("others")).toEqual(new Set([splitIdOf(first)]));
 });

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { SplitRecords } from "../../../node/budget/budgets.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
 import { publicSizes } from "../../../node/data/publicSize.ts";
-import { dealingOf, registeredSchema } from "../../../node/data/registered.ts";
+import { registeredSchema, splitIdOf } from "../../../node/data/registered.ts";
 import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import { streamOffer } from "../../../node/data/streaming/offer.ts";
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
@@ -262,13 +262,13 @@ describe("registering", () => {
 			const added = await datasets.add({ name, path: old.path, description: flags });
 			expect(added.heldOutRows).toBe(old.heldOutRows);
 			expect(added.warnings).toContainEqual(expect.stringMatching(/identical rows.*earlier release/));
-			expect(accounts.get(name)!.dealing).toBe(dealingOf(old));
+			expect(accounts.get(name)!.dealing).toBe(splitIdOf(old));
 		}
 		await datasets.remove({ name: "old" });
 		const path = await file("excel.csv", "smoker,outcome", 8999, (row) => flagLine(row, ["FALSE", "TRUE"]));
 		const { warnings } = await datasets.add({ name: "old", path, description: flags });
 		expect(warnings).toContainEqual(expect.stringContaining("may have changed sides"));
-		expect(accounts.get("old")!.dealing).not.toBe(dealingOf(old));
+		expect(accounts.get("old")!.dealing).not.toBe(splitIdOf(old));
 	});
 
 	it("counts occurrences up to a capacity of 5,000,000, and warns beyond", async () => {

@@ -72,7 +72,7 @@ export function inOrderOfNames(
  * Returns the indices of the CSV columns that DuckDB parses as numbers.
  * @param texts indices of numeric columns known to hold other text; undefined for all
  */
-export function plainPlaces(
+export function plainIndexes(
 	description: DatasetSchema,
 	columns: readonly Pick<TableColumn, "name" | "isRowNames">[],
 	source: string,

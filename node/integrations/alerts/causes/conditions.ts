@@ -62,7 +62,7 @@ async function decisions(rpc: Rpc): Promise<Condition[]> {
 
 /** Each round is a condition of its own, which the next one ends. */
 async function jobs(rpc: Rpc): Promise<Condition[]> {
-	const listed = await rpc.call("job.list", {}).catch(unlessAlone);
+	const listed = await rpc.call("job.list", {}).catch(ignoreNoFederation);
 	return (listed?.jobs ?? [])
 		.filter(({ state, decision }) => decision === "accepted" && (state === "running" || state === "waiting"))
 		.map(({ id, name, round }) => ({
@@ -75,7 +75,7 @@ async function jobs(rpc: Rpc): Promise<Condition[]> {
 }
 
 async function federation(rpc: Rpc): Promise<Condition[]> {
-	const view = await rpc.call("federation.show", {}).catch(unlessAlone);
+	const view = await rpc.call("federation.show", {}).catch(ignoreNoFederation);
 	if (!view?.members.some(({ self }) => self)) return [];
 	const found: Condition[] = [];
 	const away = view.members.filter((member) => !member.self && !member.connected);
@@ -90,7 +90,7 @@ async function federation(rpc: Rpc): Promise<Condition[]> {
 }
 
 async function key(rpc: Rpc): Promise<Condition[]> {
-	const status = await rpc.call("keys.show", {}).catch(unlessAlone);
+	const status = await rpc.call("keys.show", {}).catch(ignoreNoFederation);
 	if (status === undefined) return [];
 	const found = status.repairs.map(
 		({ peer, organization: subject }): Condition => ({
@@ -180,6 +180,6 @@ export async function nameOf(rpc: Rpc, { labels = {} }: Cause): Promise<string |
 	return listed?.peers.find((one) => one.peer === peer)?.organization;
 }
 
-function unlessAlone(error: unknown): undefined {
+function ignoreNoFederation(error: unknown): undefined {
 	if (!hasCode(error, "federation.none") && !hasCode(error, "federation.not_member")) throw error;
 }

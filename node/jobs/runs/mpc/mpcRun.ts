@@ -22,7 +22,7 @@ import type { Wait } from "../../../../protocols/wait.ts";
 import type { JsonObject } from "../../../api/common.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
-import { released, tellOf } from "../computationEvents.ts";
+import { released, reportOutput } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
 	channelOf,
@@ -173,7 +173,7 @@ class MpcRun extends ChannelRun {
 				await this.node.onEvent({ kind: "done" });
 				return;
 			default:
-				await tellOf(output, this.node, "computation");
+				await reportOutput(output, this.node, "computation");
 		}
 	}
 

@@ -15,7 +15,7 @@ import type { KeyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
 import { MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
 import type { Packet } from "../../../network/port.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
-import { tellOf } from "../computationEvents.ts";
+import { reportOutput } from "../computationEvents.ts";
 import {
 	channelOf,
 	type Generation,
@@ -256,7 +256,7 @@ class AlignedRun implements Run {
 	}
 
 	async #onOutput(output: ManyOutput): Promise<void> {
-		if (output.kind !== "done") await tellOf(output, this.#node, "record alignment");
+		if (output.kind !== "done") await reportOutput(output, this.#node, "record alignment");
 		else if (this.#run === undefined) await this.#begin();
 	}
 

@@ -10,7 +10,7 @@ import { canBeEnough, ENOUGH, MAX_COMPARED } from "../../../../src/techniques/ps
 import type { PsiJob } from "../../../../src/techniques/psi/specification.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
-import { comparedBy, tellOf } from "../computationEvents.ts";
+import { comparedBy, reportOutput } from "../computationEvents.ts";
 import {
 	channelOf,
 	connectedAmong,
@@ -197,7 +197,7 @@ class PsiOfManyRun extends ChannelRun {
 
 	async #onOutput(output: ManyOutput): Promise<void> {
 		if (output.kind !== "done") {
-			await tellOf(output, this.node, "comparison");
+			await reportOutput(output, this.node, "comparison");
 			return;
 		}
 		if (!this.#wasDone) await this.#onCompared();

@@ -29,7 +29,7 @@ import {
 import type { KeyMeter } from "../../admission/keyQuota.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun, type RunChannel } from "../channelRun.ts";
-import { comparedBy, tellOf } from "../computationEvents.ts";
+import { comparedBy, reportOutput } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
 	channelOf as jobChannelOf,
@@ -264,7 +264,11 @@ class PsiRun extends ChannelRun {
 			await this.node.onEvent({ kind: "done" });
 		} else if (!this.#meter.overrides(output)) {
 			const missing = [this.#setting.other];
-			await tellOf(output.kind === "waits" ? { kind: "waits", missing } : output, this.node, "comparison");
+			await reportOutput(
+				output.kind === "waits" ? { kind: "waits", missing } : output,
+				this.node,
+				"comparison",
+			);
 		}
 	}
 

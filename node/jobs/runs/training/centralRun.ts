@@ -30,7 +30,7 @@ export function centralRuns(site: LocalWork): RunKind {
 	const work = new TrainingWork(site);
 	return {
 		name: NAME,
-		open: (job, node) => AloneRun.open(job as StartedJob<SumPlan>, node, work, site),
+		open: (job, node) => CentralRun.open(job as StartedJob<SumPlan>, node, work, site),
 		recover: (jobId, records) => recover(jobId, records, site),
 		forget: (jobId) => work.forget(jobId),
 	};
@@ -46,7 +46,7 @@ async function recover(jobId: string, records: readonly Uint8Array[], site: Loca
 	return { rounds, charges: last === undefined ? [] : site.charges.finalCharges(jobId, last.round) };
 }
 
-class AloneRun implements Run {
+class CentralRun implements Run {
 	readonly #job: StartedJob<SumPlan>;
 	readonly #node: RunSurroundings;
 	readonly #work: TrainingWork;
@@ -66,14 +66,14 @@ class AloneRun implements Run {
 		node: RunSurroundings,
 		work: TrainingWork,
 		site: LocalWork,
-	): Promise<AloneRun> {
+	): Promise<CentralRun> {
 		const last = job.records.map(decodeReleased).at(-1);
 		if (last === undefined) {
 			const first = job.plan.initialState(job.jobId, job.seed, job.startingParameters);
-			return new AloneRun(job, node, work, site, undefined, first);
+			return new CentralRun(job, node, work, site, undefined, first);
 		}
 		const state = await node.blobs.get(last.state);
-		if (state !== undefined) return new AloneRun(job, node, work, site, last, state);
+		if (state !== undefined) return new CentralRun(job, node, work, site, last, state);
 		throw new AlthingError(
 			"training.lost_state",
 			`the model after round ${last.round + 1} is missing on disk, and no other node has it. Restore a backup, or submit the job again`,

@@ -27,7 +27,7 @@ import {
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
-import { released, tellOf } from "../computationEvents.ts";
+import { released, reportOutput } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import { type JobEventData, organizationOf } from "../jobEvents.ts";
 import { ownShares } from "../mpc/mpcWork.ts";
@@ -231,14 +231,14 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 				return;
 			case "ended": {
 				const whose = this.#faulty.size === 0 ? "" : ` At fault: ${[...this.#faulty].join(", ")}.`;
-				await tellOf({ ...output, reason: `${output.reason}${whose}` }, this.node, "computation");
+				await reportOutput({ ...output, reason: `${output.reason}${whose}` }, this.node, "computation");
 				return;
 			}
 			case "done":
 				await onEvent({ kind: "done" });
 				return;
 			default:
-				await tellOf(output, this.node, "computation");
+				await reportOutput(output, this.node, "computation");
 		}
 	}
 

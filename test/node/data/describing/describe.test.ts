@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { createOutput } from "../../../../node/cli/common/output.ts";
 import { describeFile } from "../../../../node/cli/data/describeFile.ts";
-import { askDescription } from "../../../../node/cli/data/describeWizard.ts";
+import { askSchema } from "../../../../node/cli/data/describeWizard.ts";
 import { readSchemaFile } from "../../../../node/cli/data/schemaFile.ts";
 import { type ColumnLook, lookInto, lookOf } from "../../../../node/data/describing/fileLook.ts";
 import { openIn, proposalText, unitIn } from "../../../../node/data/describing/proposal.ts";
@@ -153,7 +153,7 @@ describe("althing data describe", () => {
 			[/earliest and latest date/, "1900-01-01 2030-12-31"],
 		];
 		const asked = [...answers];
-		const choice = await askDescription("stays", looks, async (question) => {
+		const choice = await askSchema("stays", looks, async (question) => {
 			const [pattern, answer] = asked.shift()!;
 			expect(question).toMatch(pattern);
 			return answer;

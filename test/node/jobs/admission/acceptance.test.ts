@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { requireCharter } from "../../../../node/jobs/admission/acceptance.ts";
 import { outlookOf, refusalByBudget } from "../../../../node/jobs/admission/budgetOutlook.ts";
 import { cohortSecurityOf } from "../../../../node/jobs/admission/cohortSecurity.ts";
-import { leastParticipants, participationOf } from "../../../../node/jobs/admission/selection.ts";
+import { minParticipantsOf, participationOf } from "../../../../node/jobs/admission/selection.ts";
 import { rulesSchema } from "../../../../protocols/federation/index.ts";
 import { checkAnyJob } from "../../../../src/catalog/specification.ts";
 import { queryEpsilonOf } from "../../../../src/catalog/techniques.ts";
@@ -198,7 +198,7 @@ describe("an organization's answer to a proposed job", () => {
 it("refuses sums between two organizations, and waits for a third one", () => {
 	const two = charter({ minimumCohort: 2 }, organizations(2));
 	expect(() => requireCharter(spec(), two)).toThrow(expect.objectContaining({ code: "job.too_few_parties" }));
-	expect(leastParticipants(spec(), two)).toBe(3);
+	expect(minParticipantsOf(spec(), two)).toBe(3);
 });
 
 describe("a selection too small for the members that may be corrupt", () => {

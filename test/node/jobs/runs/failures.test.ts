@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { DivergedSites, endsJobHere, ownFailureIn } from "../../../../node/jobs/runs/failures.ts";
+import { DivergedJobs, endsJobHere, ownFailureIn } from "../../../../node/jobs/runs/failures.ts";
 import { describeError, restoreError } from "../../../../node/workers/messages.ts";
 import { applyGradient, initialOptimizerState } from "../../../../src/learning/optimizer.ts";
 import { digitsJob } from "../../../src/techniques/training/federation.ts";
@@ -56,7 +56,7 @@ describe("a site whose training diverges", () => {
 	const PHASES = { phaseTimeoutMs: 1000 };
 
 	it("ends its job when the others have no round without it", () => {
-		const sites = new DivergedSites();
+		const sites = new DivergedJobs();
 		sites.withdrawn("job", "learning.not_finite", "lower the learning rate", 0);
 		sites.withdrawn("job", "learning.not_finite", "again", 5000);
 		expect(sites.hopeless("job", PHASES, 6000)).toBeUndefined();
@@ -66,14 +66,14 @@ describe("a site whose training diverges", () => {
 	});
 
 	it("is out of one round when they have it", () => {
-		const sites = new DivergedSites();
+		const sites = new DivergedJobs();
 		sites.withdrawn("job", "learning.not_finite", "lower the learning rate", 0);
 		sites.progressed("job");
 		expect(sites.hopeless("job", PHASES, 60_000)).toBeUndefined();
 	});
 
 	it("is no site that waits for budget", () => {
-		const sites = new DivergedSites();
+		const sites = new DivergedJobs();
 		sites.withdrawn("job", "budget.exceeded", "the budget is spent", 0);
 		expect(sites.hopeless("job", PHASES, 60_000)).toBeUndefined();
 	});

@@ -8,7 +8,7 @@ import {
 	type SigningKey,
 	signingKeyFromSeed,
 } from "../../../../crypto/primitives/identity.ts";
-import { BudgetOffice } from "../../../../node/budget/budgetService.ts";
+import { LocalBudgetService } from "../../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
 import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
@@ -157,7 +157,7 @@ it("pays for updates that are private before they are shared, once a round", asy
 			[0, 1].flatMap(() => ["train released", "heldOut released"]),
 		);
 		const key = { peer: keys[0]!.peer, sign: () => new Uint8Array() };
-		expect((await new BudgetOffice({ budgets, store, key }).audit()).differences).toEqual([]);
+		expect((await new LocalBudgetService({ budgets, store, key }).audit()).differences).toEqual([]);
 	}
 }, 100_000);
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
-import { BudgetOffice } from "../../../../node/budget/budgetService.ts";
+import { LocalBudgetService } from "../../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
 import { LocalStates } from "../../../../node/jobs/tasks/localStates.ts";
@@ -76,7 +76,7 @@ it("makes the cohort's second attempt final, keeps what went with it, and the au
 	const settled = await work.recover("job", [dead.record, result.record], true);
 	expect(settled.charges.map(({ chargeId }) => chargeId)).toEqual(["job/0/update/train"]);
 	expect(await siteStates.latest("job")).toEqual(new Uint8Array([1]));
-	const { differences } = await new BudgetOffice({
+	const { differences } = await new LocalBudgetService({
 		budgets,
 		store,
 		key: { peer, sign: () => new Uint8Array() },
