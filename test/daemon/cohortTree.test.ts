@@ -86,6 +86,6 @@ describe("a job over a tree of cohorts", () => {
 
 	it("is refused where its cohorts could not be", { timeout: TEST_MS }, async () => {
 		const spec = { ...digitsJob({ name: "tree", rounds: 2 }), aggregation: { cohortSize: 5 } };
-		await expect(fleet.node(0).call("job.submit", { spec })).rejects.toThrow(/make 1 cohorts/);
+		await expect(fleet.node(0).call("job.submit", { spec })).rejects.toThrow(/form 1 cohorts/);
 	});
 });
