@@ -46,7 +46,7 @@ export interface Fault {
 	/** Dotted code, e.g. `aggregation.equivocation`. */
 	readonly code: string;
 	readonly message: string;
-	/** True when two signed messages of the peer contradict each other: anybody can check it. */
+	/** True if two signed messages of the peer contradict each other, which any third party can verify. */
 	readonly proof: boolean;
 	readonly evidence?: readonly Uint8Array[] | undefined;
 }

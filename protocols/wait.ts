@@ -12,10 +12,10 @@ export const STEPS = [
 	"cohorts",
 	"beacon",
 	"result",
-	// In place of a sum.
+	// Steps that replace a sum.
 	"catch_up",
 	"consent",
-	// Of other protocols.
+	// Steps of other protocols.
 	"training",
 	"exchange",
 	"computation",

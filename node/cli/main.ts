@@ -46,7 +46,7 @@ const noTestnet: LaunchTestnet = async () => {
 	);
 };
 
-/** The whole command tree. `bind` connects a command to its handler. */
+/** Builds the command tree. `bind` connects a command to its handler. */
 export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Command {
 	const program = new Command("althing")
 		.description("Peer-to-peer federated learning with one node per organization and no central server")
@@ -117,7 +117,8 @@ export async function main(args: readonly string[], testnet?: LaunchTestnet): Pr
 			out.error(error);
 			return exitCodeOf(error);
 		}
-		// Help and version were asked for; an incomplete command prints its help as an error.
+		// Exit code 0 means that help or the version was requested. An incomplete command prints its help as an
+		// error.
 		if (error.exitCode === 0) return exitCodes.ok;
 		out.error(usageError(error, program, args));
 		return exitCodes.usage;

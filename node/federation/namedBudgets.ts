@@ -48,7 +48,7 @@ export class NamedBudgets extends LocalBudgetService {
 		context: CallContext,
 	): Promise<BudgetAccount> {
 		const known = this.#parts.budgets.ledger.account(params.account)?.analysts.has(params.analyst) ?? false;
-		// A limit that was set for somebody who has left can still be lifted.
+		// A limit can still be lifted after its analyst has left.
 		const analyst = known ? params.analyst : this.#analystNamed(params.analyst);
 		return super.limit({ ...params, analyst }, context);
 	}
@@ -62,7 +62,7 @@ export class NamedBudgets extends LocalBudgetService {
 		for (const row of report.rows) {
 			const analyst = analysts.get(row.job);
 			const spender = analyst === undefined ? undefined : (organizations.get(analyst) ?? analyst);
-			// What a node charges without a job has an id such as `query-...`.
+			// A charge without a job has an id such as `query-...`.
 			const purpose = (await store.jobs.get(row.job))?.name ?? /^[a-z]+(?=-)/.exec(row.job)?.[0];
 			rows.push({
 				...row,

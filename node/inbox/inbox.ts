@@ -43,7 +43,10 @@ export class Inbox implements InboxService {
 		return items.sort((a, b) => (a.askedAt ?? "").localeCompare(b.askedAt ?? ""));
 	}
 
-	/** @param prefix of an id @throws AlthingError `inbox.not_found` for none, or several */
+	/**
+	 * @param prefix the start of an item's id
+	 * @throws AlthingError `inbox.not_found` unless exactly one item matches
+	 */
 	async show(prefix: string, context: CallContext): Promise<InboxDetail> {
 		const found = await this.#find(prefix, context);
 		if (!("jobId" in found)) return found;

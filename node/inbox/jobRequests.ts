@@ -32,10 +32,10 @@ export interface JobCircumstances {
 	readonly detail: Pick<JobDetail, "participants" | "here" | "notices" | "reason" | "spec" | "parameters">;
 	readonly self: PeerId;
 	readonly nameOf: (peer: PeerId) => string;
-	/** Absent where no data set of the job's name is registered. */
+	/** Absent if the job's dataset is not registered. */
 	readonly own: OwnColumns | undefined;
 	readonly statement: Statement;
-	/** As 2026-01-31. */
+	/** The current date, such as 2026-01-31. */
 	readonly today: string;
 }
 

@@ -99,7 +99,7 @@ export class AllJobs implements JobService {
 		return this.#with(params).continue(params);
 	}
 
-	/** As {@link Jobs.drain}. */
+	/** See {@link Jobs.drain}. */
 	async drain(deadlineMs: number): Promise<string[]> {
 		return (await Promise.all(this.#each((jobs) => [jobs.drain(deadlineMs)]))).flat();
 	}
@@ -124,7 +124,7 @@ export class AllJobs implements JobService {
 		return this.#each((jobs) => jobs.using(dataset));
 	}
 
-	/** As {@link Jobs.datasetsWithExactResults}. */
+	/** See {@link Jobs.datasetsWithExactResults}. */
 	datasetsWithExactResults(): string[] {
 		return this.#each((jobs) => jobs.datasetsWithExactResults());
 	}

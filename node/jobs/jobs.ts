@@ -319,7 +319,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		return this.#protocols.compared(spec, given);
 	}
 
-	/** As {@link Protocols.training}. */
+	/** See {@link Protocols.training}. */
 	training(spec: JsonObject): Promise<ProposedTraining | undefined> {
 		return this.#protocols.training(spec);
 	}

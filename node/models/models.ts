@@ -90,7 +90,7 @@ export class Models implements ModelService {
 		this.evaluated = new EvaluatedModels(this.#recorded);
 	}
 
-	/** As {@link RecordedModels.record}. */
+	/** See {@link RecordedModels.record}. */
 	record(finished: FinishedRound): Promise<void> {
 		return this.#recorded.record(finished);
 	}

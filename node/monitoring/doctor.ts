@@ -19,7 +19,7 @@ import { CLOCK_DRIFT_MS, diskOf } from "./resources.ts";
 type Check = DoctorReport["checks"][number];
 
 const GiB = 1024 ** 3;
-/** Of a budget: no job of use fits in less. */
+/** A budget with less than this fraction left counts as spent, because no useful job fits. */
 const SPENT_SHARE = 0.01;
 
 /** The parts of a privacy budget that can cause jobs to be refused. */
@@ -36,7 +36,7 @@ export async function examineNode(node: {
 	readonly federation: Federation;
 	readonly budgetTime: BudgetTime;
 	readonly journalRecords: number;
-	/** Registered data sets. */
+	/** The registered datasets. */
 	readonly datasets?: readonly { readonly name: string; readonly path: string }[];
 	readonly accounts?: readonly AccountStanding[];
 	/** The federation's, where this node is a member. */
@@ -70,7 +70,7 @@ async function disk(directory: string): Promise<Check> {
 	return { name: "disk", state, detail, remedy: "free space or move the data directory to a larger disk" };
 }
 
-/** The wall clock against the monotonic one: a jump since the start means that somebody sets the clock by hand. */
+/** The wall and monotonic clocks at startup. If they diverge, the wall clock was set manually. */
 const startedMs = { wall: Date.now(), monotonic: performance.now() };
 
 function clock(): Check {

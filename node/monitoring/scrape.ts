@@ -1,4 +1,4 @@
-/** Reads a node's state when its metrics are scraped. A node that nobody scrapes does no work for them. */
+/** Reads a node's state when its metrics are scraped, so that unscraped metrics cost nothing. */
 import { Counter, Gauge, type Registry } from "prom-client";
 import type { NodeStatus, PeerView } from "../api/operations/node.ts";
 import type { NodeResources } from "../api/operations/resources.ts";
@@ -21,7 +21,8 @@ interface ScrapedParts {
 /** Declares {@link STATE_METRICS} in a registry; called once. */
 export function declareState(registry: Registry, parts: ScrapedParts): void {
 	const read = readerOf(parts);
-	// A registry collects all its metrics at once: they share one reading, as do scrapes that overlap.
+	// A registry collects all its metrics together, so they share one reading. Overlapping scrapes share it
+	// too.
 	let reading: Promise<Reading> | undefined;
 	for (const [name, { help, labelNames = [], samples }] of Object.entries(STATE_METRICS)) {
 		const collect = async () => {

@@ -49,7 +49,10 @@ const perAccount = (help: string, value: (use: AccountUse) => Value): StateMetri
 	samples: ({ budgets }) => budgets.listed.map((use) => [value(use), use.account.id, use.account.kind]),
 });
 
-/** By the charter, not by the links: strangers add no series, and a member that never connected has one. */
+/**
+ * Defines a metric with one series per charter member. Non-members add no series, and a member that never
+ * connected still has one.
+ */
 const perMember = (help: string, value: (link: PeerView | undefined) => Value): StateMetric => ({
 	help,
 	labelNames: ["peer", "organization"],

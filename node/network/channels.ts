@@ -5,7 +5,7 @@ import { type AnnouncementHandler, MAX_MESSAGE_BYTES, type Packet, type RequestH
 
 export type ChannelHandler = (from: PeerId, channel: string, packet: Packet) => void | Promise<void>;
 
-/** Who may call a request method: members of the charter, or also candidates with an invitation. */
+/** The callers that a request method accepts: charter members only, or also invited candidates. */
 export type Openness = "members" | "candidates";
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._:-]*(\/[A-Za-z0-9._:-]+)*$/;

@@ -131,7 +131,7 @@ class FileBlobs implements Blobs {
 			}
 		} catch (cause) {
 			if (isAbsent(cause)) return undefined;
-			// A sector that cannot be read any more is damage too; what else the system refuses is none.
+			// An unreadable sector also counts as damage. Other system errors do not.
 			const isDamage =
 				hasCode(cause, "crypto.not_authentic") || (cause as NodeJS.ErrnoException).code === "EIO";
 			if (!isDamage) throw cause;
@@ -210,7 +210,11 @@ class FileBlobs implements Blobs {
 	}
 }
 
-/** Durable when it resolves. @param sealed is used up: left to the collector, a model a round keeps it going through the whole heap */
+/**
+ * Writes a new file, and resolves once it is durable.
+ * @param sealed the encrypted chunks, which are consumed. Leaving one model per round to the garbage
+ *   collector would cause repeated full collections.
+ */
 async function writeNew(path: string, sealed: Iterable<Uint8Array>, plainBytes: number): Promise<void> {
 	const isShort = plainBytes <= PIECE_BYTES;
 	const file = await (isShort

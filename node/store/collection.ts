@@ -26,7 +26,7 @@ export interface Collection<T> {
 	delete(key: string): Promise<void>;
 	/** All values in key order. */
 	list(): Promise<T[]>;
-	/** Keys and values in key order; of keys that begin so, if asked. */
+	/** Yields keys and values in key order, optionally only for keys with a prefix. */
 	entries(prefix?: string): AsyncGenerator<[key: string, value: T], void>;
 	/** The keys alone, in order: many times as fast. */
 	keys(prefix?: string): AsyncGenerator<string, void>;
@@ -48,7 +48,7 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 	readonly #onDamaged: (key: string) => void;
 	/** Over when all changes and repairs so far are. */
 	#last: Promise<void> = Promise.resolve();
-	/** A repair runs alone: it must not put an older value in the place of a newer one. */
+	/** Repairs run exclusively, so that an older value never overwrites a newer one. */
 	#repaired: Promise<void> = Promise.resolve();
 
 	constructor(

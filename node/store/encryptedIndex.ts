@@ -117,7 +117,7 @@ export class SealedIndex {
 		await this.#write([{ type: "del", key: utf8(levelKey(collection, name)) }], sequence);
 	}
 
-	/** A collection's entries in key order; of names that begin so, if asked. */
+	/** Yields a collection's entries in key order, optionally only for names with a prefix. */
 	async *entries(collection: string, prefix = ""): AsyncGenerator<IndexEntry, void> {
 		for await (const entry of this.#scan(collection + SEPARATOR + prefix, `${collection}\u0001`)) {
 			if (!entry.name.startsWith(prefix)) return;

@@ -420,10 +420,10 @@ class ArchivingJournal implements Journal {
 }
 
 /**
- * Writes a summary of the archive up to a place, from the one before it and the records since. It only reads
- * what does not change any more, so a thread may do it while the journal is written to.
- * @param condensers for the kinds that are kept as a state
- * @param choose for the others; by default all their records count
+ * Writes a summary of the archive up to a position, from the previous summary and the records since. It reads
+ * only immutable data, so a worker thread can run it while the journal is being written.
+ * @param condensers the condensers of the record kinds that are kept as a state
+ * @param choose selects the records of other kinds. By default, all are kept.
  */
 export async function summariseJournal(
 	{ path, key, indexed = [] }: JournalLocation,

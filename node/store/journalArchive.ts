@@ -84,7 +84,10 @@ export class JournalArchive {
 		this.#keys = keysOf(key, id);
 	}
 
-	/** @returns undefined where there is none, or no more than a damaged header. Throws `store.corrupt`. */
+	/**
+	 * @returns undefined if the archive is missing or holds only a damaged header
+	 * @throws AlthingError `store.corrupt`
+	 */
 	static async open(path: string, key: Uint8Array): Promise<JournalArchive | undefined> {
 		let file: FileHandle;
 		try {

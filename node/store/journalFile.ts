@@ -43,9 +43,9 @@ export class JournalFile {
 	}
 
 	/**
-	 * Opens the file and verifies all of it. A torn last write is cut off.
-	 * @returns no file where there is none, or one that was torn while it was created
-	 * Throws `store.corrupt`, `store.wrong_key`.
+	 * Opens and verifies the whole file, truncating a torn last write.
+	 * @returns no file if it is missing or was torn during creation
+	 * @throws AlthingError `store.corrupt`, `store.wrong_key`
 	 */
 	static async open(
 		path: string,
@@ -89,7 +89,7 @@ export class JournalFile {
 		}
 	}
 
-	/** A new file for the records after the archive's last, in place of the one at `path`. */
+	/** Replaces the file at `path` with a new one for the records that follow the archive. */
 	static async create(
 		path: string,
 		key: Uint8Array,

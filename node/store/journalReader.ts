@@ -76,7 +76,10 @@ export async function* readRecords(
 	return position;
 }
 
-/** A whole record, or why there is none; without a problem it is only cut off. */
+/**
+ * Returns a complete record or the problem that prevents reading it. If no problem is given, the record is
+ * merely truncated.
+ */
 function recordAt(
 	bytes: Uint8Array,
 	chainKey: KeyObject,

@@ -49,9 +49,9 @@ export type Condense = (earlier: unknown, records: readonly Uint8Array[]) => unk
 export type Choose = (kind: string, records: readonly Uint8Array[]) => readonly Uint8Array[];
 
 /**
- * @param archive id of the archive that it has to be of
- * @param writer only tests are another one
- * @returns undefined where there is none, or one that other code wrote; "damaged" for one that cannot be used
+ * @param archive the id of the archive that the summary must belong to
+ * @param writer overridden only in tests
+ * @returns undefined if the summary is missing or other code wrote it, and "damaged" if it is unusable
  */
 export async function readSummary(
 	path: string,
@@ -77,7 +77,7 @@ export async function readSummary(
 	}
 }
 
-/** Puts a summary in the place of an earlier one: whole, or not at all. */
+/** Atomically replaces the summary. */
 export async function writeSummary(
 	path: string,
 	key: Uint8Array,

@@ -345,7 +345,8 @@ class JournaledStore implements Store {
 		position: ArchivePosition,
 		summarise: NonNullable<StoreOptions["summarise"]>,
 	): Promise<void> {
-		// What a summary speaks for is not compared with the index again: it has to be safe there.
+		// Records that a summary covers are never compared with the index again, so they must be durable in the
+		// index first.
 		await Promise.all([...this.#collections.values()].map(({ collection }) => collection.settled()));
 		await this.#index.flush(position.sequence);
 		await summarise(journalIn(this.directory, this.#key), position);

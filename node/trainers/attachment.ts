@@ -58,7 +58,7 @@ export class Attachment {
 	#waiting: ((question: Question | undefined) => void) | undefined;
 	/** Callbacks for when a process attaches. */
 	readonly #awaited = new Set<() => void>();
-	/** By job: ends the waiting of its latest round. */
+	/** For each job, a handle that ends its latest round's wait. */
 	readonly #absences = new Map<
 		string,
 		{ readonly round: number; readonly over: PromiseWithResolvers<void> }

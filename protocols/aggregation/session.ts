@@ -115,9 +115,10 @@ export class AggregationSession {
 	}
 
 	/**
-	 * Answers `input_wanted`, once, after the budget was charged durably.
-	 * @param input `length` integers, each below 2^modulusBits, or what {@link takeInput} gave of another session
-	 * @param publicPart `publicBytes` bytes that everybody may see
+	 * Answers `input_wanted`. Call it once, after the budget charge is durable.
+	 * @param input `length` integers, each below 2^modulusBits, or the result of {@link takeInput} on another
+	 *   session
+	 * @param publicPart `publicBytes` bytes that all members may see
 	 * @throws AlthingError `aggregation.not_wanted` | `aggregation.bad_input`
 	 */
 	provideInput(input: Uint32Array | MaskedInput, publicPart?: Uint8Array): AggregationEffects {

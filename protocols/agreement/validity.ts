@@ -101,7 +101,10 @@ export function startSlot(proposal: JobProposal, generation: number): Slot {
 	return { scope: proposal.federationId, subject: "start", instance };
 }
 
-/** True when a quorum decided on this start; of the first one also in format 1, where each attempt had a slot. */
+/**
+ * Whether a quorum decided on this start. For the first start, also accepts format 1, in which each attempt
+ * had its own slot.
+ */
 export function isCertifiedStart(
 	{ proposal, electorate }: StartRules,
 	{ generation, start, certificate }: CertifiedStart,

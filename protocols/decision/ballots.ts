@@ -35,7 +35,7 @@ export const quorumCertificateSchema = z.strictObject({
 });
 export type QuorumCertificate = z.infer<typeof quorumCertificateSchema>;
 
-/** Ballots that left no value of an attempt a chance: what a next one was allowed by. */
+/** Ballots proving that no value could win an attempt, which authorized the next attempt. */
 export const deadCertificateSchema = z.strictObject({
 	slot: attemptSchema,
 	ballots: z.array(ballotSchema).max(2 * MAX_ELECTORATE),

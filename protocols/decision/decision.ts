@@ -43,7 +43,7 @@ export type Kept = { readonly statement: Statement } | { readonly certificate: C
 /** Receives the effects of a step. The owner must persist before it sends. */
 export interface DecisionSink {
 	persist(kept: Kept): void;
-	/** @param proposed the value that the message proposes: the receivers need what it stands for beside it */
+	/** @param proposed the value that the message proposes, whose content the receivers also need */
 	send(to: readonly PeerId[], message: DecisionMessage, proposed?: Uint8Array): void;
 	fault(fault: Fault): void;
 }
@@ -117,7 +117,7 @@ export function restoredState(self: SigningKey, slot: Slot, kept: readonly Kept[
 	for (const one of kept) {
 		if ("certificate" in one) keep(state, one.certificate);
 		else {
-			// Our own statements count like anybody's.
+			// This member's own statements count like any other member's.
 			const { statement } = one;
 			note(state, statement);
 			tallyOf(state, statement).signatures.set(self.peer, signStatement(self, slot, statement).signature);
@@ -518,7 +518,8 @@ export class Decision {
 		const { members } = this.#options.electorate;
 		const atOnce = Math.max(1, Math.floor(CERTIFICATE_BYTES / (64 * members.length)));
 		while (certificates.length > atOnce || statements.length > MAX_STATEMENTS_AT_ONCE) {
-			// Says nothing of where this member stands: who is behind would ask once for each part.
+			// Omits this member's iteration. Otherwise a member that is behind would send one request for each
+			// part.
 			out.send(receivers, {
 				iteration: 0,
 				asks: false,

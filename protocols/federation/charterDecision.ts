@@ -174,7 +174,8 @@ export class CharterDecision {
 	}
 
 	/**
-	 * Takes what a value stands for, if that was asked for: only what a leader proposed or a quorum voted for is kept.
+	 * Accepts the proposal behind a value if it was requested. Only values that a leader proposed or a quorum
+	 * voted for are kept.
 	 * @throws AlthingError `federation.invalid_proposal`
 	 */
 	learn(out: Out, proposal: Proposal): void {

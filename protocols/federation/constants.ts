@@ -14,7 +14,9 @@ export const JOIN_SLOTS = 512;
 export const MIN_JOIN_SLOTS = 16;
 /** Open requests by one ticket; a candidate may try again with corrected data. */
 export const MAX_JOINS_PER_TICKET = 4;
-/** Expulsions and changes of the rules that one member has open; a newer one takes the place of its oldest. */
+/**
+ * The maximum number of open expulsions and rule changes per member. A new one replaces the member's oldest.
+ */
 export const MAX_MOTIONS = 8;
 /** Most that can be open when every member of the largest federation fills its places; a status names all. */
 export const MAX_OPEN_REQUESTS = (MIN_JOIN_SLOTS + MAX_MOTIONS + 1) * MAX_MEMBERS;

@@ -32,7 +32,7 @@ export const federationMessageSchema = z.discriminatedUnion("kind", [
 		message: decisionMessageSchema,
 		proposal: proposalSchema.optional(),
 	}),
-	/** Asks what a version's hash stands for. */
+	/** Requests the proposal with a given version hash. */
 	z.strictObject({ kind: z.literal("proposal_request"), version, hash: hashBytes }),
 	z.strictObject({ kind: z.literal("proposal"), proposal: proposalSchema }),
 	/** A vote from before protocol 2, about a version that is not certified yet. */

@@ -30,7 +30,7 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 	/** This node's own request to join, repeated until it is a member. */
 	z.strictObject({ kind: z.literal("joining"), request: changeRequestSchema }),
 	earlierVoteRecordSchema,
-	/** Written before protocol 2, when votes could prove that nothing would be decided; of no use any more. */
+	/** Obsolete. Written before protocol 2, when votes could prove that nothing would be decided. */
 	z.looseObject({ kind: z.literal("dead") }),
 ]);
 

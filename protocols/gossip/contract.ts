@@ -15,7 +15,7 @@ export interface GossipJobOptions {
 	readonly rounds: number;
 	/** The size of a released model. */
 	readonly modelBytes: number;
-	/** How long an exchange waits for neighbours that are silent. */
+	/** How long an exchange waits for silent neighbors. */
 	readonly phaseTimeoutMs: number;
 	readonly initialState: Uint8Array;
 	/** The journal's records of this job, in order, and the bytes that {@link bytesNeeded} names, by hash. */
@@ -25,7 +25,7 @@ export interface GossipJobOptions {
 
 /** Work for the driver's worker pool or its ledger. */
 export type GossipTask =
-	/** Local training from this node's own state: the model that is released to the neighbours. */
+	/** Train locally from this node's state, producing the model that is released to the neighbors. */
 	| { readonly kind: "train"; readonly round: number; readonly state: Uint8Array }
 	/** Charge the budget for releasing it, durably; an error keeps the model here. */
 	| { readonly kind: "charge"; readonly round: number }
@@ -34,7 +34,7 @@ export type GossipTask =
 			readonly kind: "mix";
 			readonly round: number;
 			readonly state: Uint8Array;
-			/** This node's released model; absent when it released none, and `state` stands for it. */
+			/** This node's released model. If it released none, `state` is used instead. */
 			readonly model?: Uint8Array;
 			readonly received: readonly ReceivedModel[];
 	  };
@@ -57,9 +57,9 @@ export type GossipTaskResult =
 	| {
 			readonly kind: "mixed";
 			readonly state: Uint8Array;
-			/** Neighbours whose bytes were no model. */
+			/** The neighbors that sent an invalid model. */
 			readonly rejected: readonly PeerId[];
-			/** Largest distance of a neighbour's model from ours; 0 without any. */
+			/** The largest distance between a neighbor's model and this node's, or 0 if none was received. */
 			readonly farthest: number;
 	  };
 
@@ -80,7 +80,7 @@ export type GossipOutput =
 	  }
 	/** Most neighbors are further ahead, so this node skips these rounds without being charged. */
 	| { readonly kind: "skipped"; readonly from: number; readonly to: number }
-	/** No neighbour answers: the job waits, rather than spend budget alone. */
+	/** No neighbor answers, so the job waits instead of spending budget in isolation. */
 	| { readonly kind: "isolated"; readonly round: number }
 	/** This node releases nothing in this round, but still averages its neighbors' models. */
 	| { readonly kind: "withdrawn"; readonly round: number; readonly code: string; readonly reason: string }

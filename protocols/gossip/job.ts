@@ -23,7 +23,7 @@ import { releases, standingIn, standsAt } from "./writeAhead.ts";
 /** The interval at which missing models are requested again. */
 const TICK_MS = 2000;
 
-/** A model that this node has released, kept for neighbours that ask. */
+/** A model that this node has released, kept for neighbors that request it. */
 interface Released {
 	readonly round: number;
 	readonly model: Uint8Array;
@@ -48,12 +48,15 @@ export class GossipJob
 	/** The previous round's model, for a neighbor that is one round behind. */
 	#before: Released | undefined;
 	#metrics: Readonly<Record<string, number>> = {};
-	/** Neighbours whose models are being averaged; later ones are not among them. */
+	/** The neighbors whose models are being averaged. Late arrivals are excluded. */
 	#mixing: readonly PeerId[] = [];
 	/** The exchange's time is over. */
 	#overdue = false;
 	#isolated = false;
-	/** The present round was given up before its charge: the next one is where most neighbours are. */
+	/**
+	 * Whether the current round was abandoned before its charge. The node then skips to the round that most
+	 * neighbors have reached.
+	 */
 	#abandoned = false;
 
 	/** @throws AlthingError `gossip.bad_record`, `gossip.lost_state` when what a record names is not stored */
@@ -84,7 +87,7 @@ export class GossipJob
 		if (this.#phase !== "exchanging")
 			return { step: this.#phase === "training" ? "training" : "result", awaited: [self], invited };
 		const missing = this.#neighbourhood.missing(this.#round);
-		// With no neighbour linked, any of them would do.
+		// If no neighbor is connected, the node waits for any of them.
 		return { step: "exchange", awaited: missing.length > 0 ? missing : peers, invited };
 	}
 
@@ -202,7 +205,7 @@ export class GossipJob
 		this.#exchange(out);
 	}
 
-	/** Nothing of this round leaves, trained or not; the neighbours' models are taken all the same. */
+	/** Releases nothing in this round, even if training finished. The neighbors' models are still averaged. */
 	#withdraw(out: Collector, error: GossipTaskResult | Error): void {
 		const code = error instanceof AlthingError ? error.code : "gossip.failed";
 		const reason = error instanceof Error ? error.message : "the task returned an unexpected result";
@@ -272,7 +275,9 @@ export class GossipJob
 		this.#proceed(out);
 	}
 
-	/** Whether most neighbours are at least two rounds ahead. A node that is one round behind finishes its round. */
+	/**
+	 * Whether most neighbors are at least two rounds ahead. A node that is one round behind finishes its round.
+	 */
 	get #isBehind(): boolean {
 		return this.#neighbourhood.commonRound > this.#round + 1;
 	}
@@ -297,7 +302,7 @@ export class GossipJob
 		out.persist(standsAt(round, state));
 	}
 
-	/** Begins the next round, or the one that most neighbours have reached, from this node's own last model. */
+	/** Starts the next round, or the round that most neighbors have reached, from this node's latest model. */
 	#proceed(out: Collector): void {
 		if (this.#abandoned || this.#isBehind) {
 			this.#abandoned = false;

@@ -6,7 +6,10 @@ import type { Fault } from "../contract.ts";
 import type { ReceivedModel } from "./contract.ts";
 import { type GossipSession, type ModelMessage, verifyModel } from "./messages.ts";
 
-/** Models of this many rounds ahead are kept: a neighbour that is further will be met by skipping. */
+/**
+ * The number of future rounds whose models are kept. A node skips rounds to catch up with neighbors that are
+ * further ahead.
+ */
 const WINDOW = 1;
 
 interface Neighbour {
@@ -15,7 +18,7 @@ interface Neighbour {
 	linked: boolean;
 	/** The furthest round it was heard in. */
 	round: number;
-	/** By round, from the present one to WINDOW ahead. */
+	/** The neighbor's models by round, from the current round to WINDOW rounds ahead. */
 	readonly models: Map<number, { readonly message: ModelMessage; readonly model: Uint8Array }>;
 }
 
@@ -54,7 +57,10 @@ export class Neighbourhood {
 		if (neighbour !== undefined) neighbour.linked = linked;
 	}
 
-	/** The neighbour is in this round; never back: what it says is bounded by the job's rounds. */
+	/**
+	 * Records that a neighbor has reached a round. The value never decreases, and is bounded by the job's round
+	 * count.
+	 */
 	heard(peer: PeerId, round: number): void {
 		const neighbour = this.#neighbours.get(peer);
 		if (neighbour !== undefined) neighbour.round = Math.max(neighbour.round, Math.min(round, this.#rounds));
@@ -102,7 +108,7 @@ export class Neighbourhood {
 		return undefined;
 	}
 
-	/** Models of a round that are there, in the neighbours' order. */
+	/** Returns the models received for a round, in neighbor order. */
 	received(round: number): ReceivedModel[] {
 		return [...this.#neighbours.values()].flatMap(({ peer, weight, models }) => {
 			const model = models.get(round)?.model;
@@ -110,21 +116,21 @@ export class Neighbourhood {
 		});
 	}
 
-	/** Linked neighbours whose model of the round may still come. */
+	/** Returns the connected neighbors whose model for the round may still arrive. */
 	missing(round: number): PeerId[] {
 		return [...this.#neighbours.values()]
 			.filter((one) => one.linked && !one.models.has(round) && one.round <= round)
 			.map(({ peer }) => peer);
 	}
 
-	/** Whether a neighbour has left the round behind. */
+	/** Whether any neighbor is past the round. */
 	anyBeyond(round: number): boolean {
 		return [...this.#neighbours.values()].some((one) => one.round > round);
 	}
 
 	/**
-	 * The furthest round that more than half of all neighbours have reached: a minority cannot make this
-	 * node leave rounds out.
+	 * The latest round that more than half of all neighbors have reached, so that a minority cannot make this
+	 * node skip rounds.
 	 */
 	get commonRound(): number {
 		const rounds = [...this.#neighbours.values()].map(({ round }) => round).sort((a, b) => b - a);

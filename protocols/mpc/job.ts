@@ -26,7 +26,7 @@ const MAX_OWN_FAILURES = 3;
 
 export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOutput, PersistedStep> {
 	readonly #options: MpcOptions;
-	/** By stage. */
+	/** The completed stages, indexed by stage. */
 	readonly #complete: StoredStage[];
 	/**
 	 * The last attempt at the current stage whose shares are on disk. It remains valid until another is stored,
@@ -52,7 +52,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	/** The turns of the last stored attempt. Other parties may still need its final turn. */
 	#lastTurns: Turns | undefined;
 	readonly #early = new EarlyTurns();
-	/** By stage and party: shares of outputs. */
+	/** Output shares, keyed by stage and party. */
 	readonly #disclosed = new Map<number, Map<PeerId, Uint8Array>>();
 	/** The number of shares in the last try at opening each stage's outputs. */
 	readonly #tried = new Map<number, number>();
@@ -60,7 +60,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	readonly #opening = new Set<number>();
 	/** This party's output shares, by stage and recipient index. */
 	readonly #own = new Map<number, readonly Uint8Array[]>();
-	/** By stage: what this party learned. */
+	/** The output that this party learned from each stage. */
 	readonly #learned: Map<number, Uint8Array>;
 	#isWaiting = false;
 	#isOver = false;
@@ -451,7 +451,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		if (storing.length < this.#awaited.length && !this.#isOpenedBy(storing)) return;
 		const other = storing.find(differs);
 		if (other !== undefined) {
-			// A third party may have sent the two different messages, so nobody is named as the cheater.
+			// A third party may have sent the two different messages, so no party is blamed.
 			const message = `${other} reports a different state from this organization's, though every message was valid. Any party may have caused that.`;
 			this.#giveUp(out, new AlthingError("mpc.other_state", message, { places: [] }));
 			return;

@@ -28,7 +28,7 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 	}),
 	/** All parties have stored the attempt. Its outputs may be opened, and those of no other attempt. */
 	z.strictObject({ kind: z.literal("complete"), stage }),
-	/** What this party learned from a stage. */
+	/** The result that this party learned from a stage. */
 	z.strictObject({ kind: z.literal("opened"), stage, result: hashBytes }),
 ]);
 

@@ -71,7 +71,7 @@ export interface InterruptedExchange extends ExchangeSecrets {
 	readonly theirs?: Commitment | undefined;
 }
 
-/** What is known of the length of another organization's list while it arrives. */
+/** The known bounds on the length of another organization's list while it arrives. */
 export interface ListLength {
 	/** It has at least this many keys, and no more than this many have arrived. */
 	readonly keys: number;

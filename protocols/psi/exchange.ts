@@ -67,7 +67,10 @@ export class Exchange {
 		return (chunks - 1) * CHUNK_KEYS >= this.#maximumKeys;
 	}
 
-	/** Chunks of the other's keys to ask for now. The first to come tells how many there are, even if it is known. */
+	/**
+	 * Returns the chunks of the other party's keys to request next. The first chunk to arrive sets the chunk
+	 * count, even if that chunk is already known.
+	 */
 	next(): number[] {
 		const next: number[] = [];
 		for (; this.#asked < (this.#chunks ?? 1) && this.#awaited.size + this.#blinding < WINDOW; this.#asked++) {
@@ -100,7 +103,7 @@ export class Exchange {
 		if (isLast) this.#lastKeys = keys;
 		this.#chunks = chunks;
 		this.#awaited.delete(chunk);
-		// What was blinded before a crash is not blinded again: it could be other keys.
+		// A chunk that was blinded before a crash is not blinded again, because it could hold different keys.
 		if (this.#others.has(chunk)) return "known";
 		this.#blinding++;
 		return undefined;

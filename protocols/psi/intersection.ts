@@ -161,7 +161,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 	/** Requests the other party's keys, after its commitment if the protocol has one. */
 	#ask(out: Collector): void {
 		if (!this.#isBound) this.want(out, "commitment", [0]);
-		// An exchange can be resumed only once own keys are on the disk, so nothing is answered before.
+		// An exchange can be resumed only once this party's keys are on disk, so nothing is answered before then.
 		else if (this.keys !== undefined) this.want(out, "blinded", (this.#exchange as Exchange).next());
 	}
 
@@ -233,5 +233,5 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 	}
 }
 
-/** Of a Merkle tree. */
+/** The size of a Merkle root. */
 const ROOT_BYTES = 32;

@@ -34,7 +34,7 @@ export const psiMessageSchema = z.discriminatedUnion("kind", [
 		asks: z.boolean(),
 	}),
 	z.strictObject({ kind: z.literal("want"), exchange, list, chunk }),
-	/** `chunks`: of the whole list. */
+	/** `chunks` is the chunk count of the whole list. */
 	z.strictObject({
 		kind: z.literal("part"),
 		exchange,

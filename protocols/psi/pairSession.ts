@@ -68,7 +68,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		this.options = options;
 		const { answered, exchange, attempt, chunks, learned, isComplete } = standingIn(options.promises);
 		const { countsOnly, interrupted: left } = options;
-		// Under the same noise a number is told of one list alone, and of that one whole.
+		// With the same noise, a number is revealed for only one list, and only for the complete list.
 		const wasTold = answered > 0 && left !== undefined && equalBytes(exchange ?? left.id, left.id);
 		const interrupted = countsOnly && wasTold && left.others.length !== chunks ? undefined : left;
 		this.#interrupted = interrupted;
@@ -92,7 +92,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	protected abstract begin(out: PairCollector<Task>, interrupted?: InterruptedExchange): void;
 	/** Handles a message of the current exchange. */
 	protected abstract take(out: PairCollector<Task>, message: MessageOf<"want" | "part">): void;
-	/** @param step as it was given to {@link work} */
+	/** @param step the step that was passed to {@link work} */
 	protected abstract finished(out: PairCollector<Task>, step: string, result: Result | CommonResult): void;
 	/** Requests missing chunks again after a period of silence. */
 	protected abstract askAgain(out: PairCollector<Task>): void;

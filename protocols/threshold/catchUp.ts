@@ -40,7 +40,7 @@ const SHOW_AGAIN_MS = 1000;
 
 export class CatchUp {
 	readonly #options: CatchUpOptions;
-	/** By the hex of their hashes, which is also the id of their work. Only certified epochs get here. */
+	/** Candidates by hex hash, which is also their work id. Only certified epochs are added. */
 	readonly #candidates = new Map<string, Candidate>();
 	readonly #shownAtMs = new Map<PeerId, number>();
 	#conflict: Conflict | undefined;

@@ -53,7 +53,7 @@ export class KeyRecords {
 	readonly #random: RandomBytes;
 	#latest: KnownEpoch | undefined;
 	#evidence: Evidence = { previous: undefined, dealings: [] };
-	/** By the hex of their hashes. */
+	/** The known epochs by hex hash. */
 	readonly #epochs = new Map<string, KnownEpoch>();
 	#decisions: DecisionWriteAhead[];
 	/** Hashes of this member's dealings by plan, in hex. */

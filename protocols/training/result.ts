@@ -27,7 +27,7 @@ export const roundResultSchema = z.strictObject({
 	beaconKey: hashBytes.optional(),
 	/** Aggregated, noised evaluation of the model the round started from; canonical numbers by name. */
 	metrics: z.record(z.string().max(32), z.number()),
-	/** Hash of the previous round's result; of the job's start for round 0. */
+	/** The hash of the previous round's result, or of the job's start in round 0. */
 	previous: hashBytes,
 	/** The coordinator that collected the sum or gave up on it, who is first in line for the next round. */
 	coordinator: peerId.optional(),

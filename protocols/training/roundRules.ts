@@ -35,7 +35,7 @@ export class RoundRules {
 	/** Caches the invited participants by iteration. */
 	readonly #invited: (readonly PeerId[])[] = [];
 
-	/** @param checkpoint what the round starts from */
+	/** @param checkpoint the checkpoint that the round starts from */
 	constructor(options: TrainingJobOptions, checkpoint: Checkpoint, isAgreed: () => boolean = () => false) {
 		this.#isEvaluation = options.evaluationRing !== undefined && checkpoint.round === options.rounds - 1;
 		this.#options = this.#isEvaluation ? evaluationOptions(options) : options;

@@ -90,7 +90,7 @@ export async function target(out: Output, paths: string[], options: TargetOption
 	const aim = { epsilon: options.epsilon ?? privacyOf(job).epsilon, score: options.accuracy };
 	const found = await sweeping(out, study, options, ([sweep]) => tuneFor(sweep!, aim, options));
 	const report = tuningReport(conditions, aim, found);
-	// The file is for the real records, of which there may be more than were simulated.
+	// The job file targets the real dataset, which may be larger than the simulated one.
 	const tuned = sizedFor(
 		jobAt(job, { ...found.tuned.setting, noiseMultiplier: undefined }),
 		conditions.intendedRecords ?? conditions.trainingRecords,
@@ -137,7 +137,7 @@ async function sweeping<Found>(
 			);
 		return { job, space, score, run };
 	});
-	// No signal needs a handler: a trial is in the log as soon as it is over.
+	// No signal handler is needed, because each trial is logged as soon as it finishes.
 	out.note(printable(`Training on ${sourceText(conditions)}. No budget is spent.`));
 	out.note(
 		printable(`Finished trials are saved in ${folder}. After Ctrl-C, run the same command to resume.`),

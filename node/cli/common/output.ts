@@ -11,7 +11,7 @@ export interface Output {
 	readonly colors: Colors;
 	/** Prints `value` as one JSON document, or as the text that `human` returns. */
 	result<T>(value: T, human: (value: T) => string): void;
-	/** Prints one line of a sequence: a JSON document on a line, or text. */
+	/** Prints one item of a sequence, as a line of JSON or as text. */
 	line<T>(value: T, human: (value: T) => string): void;
 	/** Prints a chunk of a streamed result verbatim. Resolves when the reader can accept more. */
 	write(text: string): Promise<void>;

@@ -5,7 +5,10 @@ import { join } from "node:path";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/** Removes the folder when `use` ends, and also when a closed pipe or a signal ends the process before that. */
+/**
+ * Runs `use` with a temporary folder. The folder is removed afterward, even if a closed pipe or a signal ends
+ * the process first.
+ */
 export async function withScratchFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
 	const folder = mkdtempSync(join(tmpdir(), "althing-rows-"));
 	const remove = () => {

@@ -26,7 +26,10 @@ export interface Session {
 	readonly isLocal: boolean;
 	/** The node's URL, if it is reached over HTTP. */
 	readonly url: string | undefined;
-	/** A client with the token of `--token-file` or the data directory. Throws `usage.no_token`, `rpc.not_running`. */
+	/**
+	 * Returns a client with the token from `--token-file` or the data directory.
+	 * @throws AlthingError `usage.no_token`, `rpc.not_running`
+	 */
 	client(): Promise<RpcClient>;
 }
 
@@ -57,7 +60,7 @@ export function createSession(options: GlobalOptions, out: Output): Session {
 	};
 }
 
-/** The socket in the data directory, or where the configuration puts it. */
+/** Returns the socket path: the one in the data directory, or the configured one. */
 async function findSocket(dataDirectory: string): Promise<string> {
 	const usual = join(dataDirectory, SOCKET_NAME);
 	const configFile = join(dataDirectory, CONFIG_FILE);
@@ -103,8 +106,8 @@ async function readToken(path: string, dataDirectory: string): Promise<string> {
 }
 
 /**
- * Binds a command to its handler: arguments as strings, options of the command itself.
- * The outcome is collected by `main`, which also turns errors into exit codes.
+ * Binds a command to its handler, which receives the arguments as strings and the command's own options.
+ * `main` collects the outcome and turns errors into exit codes.
  */
 export type Bind = <Options extends object>(
 	command: Command,

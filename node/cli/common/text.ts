@@ -59,7 +59,7 @@ export function fields(
 		.join("\n");
 }
 
-/** Breaks a text between words. A word that is longer than a line, such as a path, stays whole. */
+/** Wraps text at word boundaries. A word longer than a line, such as a path, is not split. */
 function linesOf(text: string, room: number): string[] {
 	const lines: string[] = [];
 	for (const word of text.split(" ")) {
@@ -71,7 +71,7 @@ function linesOf(text: string, room: number): string[] {
 	return lines;
 }
 
-/** CSV that is safe for terminals too, without a line break at the end. */
+/** Formats rows as CSV that is safe to print in a terminal, without a trailing newline. */
 export function csvText(rows: readonly (readonly CsvValue[])[]): string {
 	const shown = (value: CsvValue) => (typeof value === "string" ? printable(value) : value);
 	return rows.map((row) => csvLine(row.map(shown))).join("\r\n");

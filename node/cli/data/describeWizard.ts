@@ -2,7 +2,7 @@
 import type { ColumnLook } from "../../data/describing/fileLook.ts";
 import { type ColumnChoice, likelyLabel, type SchemaChoice, unitIn } from "../../data/describing/proposal.ts";
 
-/** Shows a question and resolves with the answer, an empty one for Enter. */
+/** Shows a prompt and resolves with the answer, which is empty if the user only presses Enter. */
 export type Ask = (question: string) => Promise<string>;
 
 const KINDS = ["number", "category", "yes-no", "date", "ignore"] as const;

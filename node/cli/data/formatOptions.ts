@@ -3,7 +3,7 @@ import { Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 
-/** Each flag's values as they were typed: `comma`, or `weight=comma`. */
+/** The values of each flag as typed, such as `comma` or `weight=comma`. */
 export interface FormatFlags {
 	readonly decimal?: readonly string[] | undefined;
 	readonly dateFormat?: readonly string[] | undefined;

@@ -36,7 +36,7 @@ export async function fetchKeyReport(
 	}
 }
 
-/** Jobs that join records by key state how many they need. */
+/** Whether a job may compare keys. Jobs that join records by key declare how many records they need. */
 async function mayCompareKeys({ technique, data }: JsonObject): Promise<boolean> {
 	if ((data as JsonObject | undefined)?.records !== undefined) return true;
 	const { ALL_TECHNIQUES } = await import("../../../src/catalog/techniques.ts");

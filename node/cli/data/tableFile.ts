@@ -10,14 +10,14 @@ export interface RowsOptions {
 	/** The sheet to read, if the file is a workbook. */
 	readonly sheet?: string | undefined;
 	readonly stated?: StatedFormats | undefined;
-	/** Receives what the operator should know about how the file was read. */
+	/** Receives warnings for the operator about how the file was read. */
 	readonly warn?: ((warning: string) => void) | undefined;
 }
 
 /**
- * Examines a file as the node does a new dataset.
- * @param folder for copies of the file
- * @returns a function that opens it for one pass
+ * Inspects a file the way the node inspects a new dataset.
+ * @param folder the directory for copies of the file
+ * @returns a function that opens the file for one pass
  */
 export async function tableOpener(
 	path: string,

@@ -1,4 +1,4 @@
-/** A job's disclosure statement and privacy cost for a terminal. */
+/** Formats a job's disclosure statement and privacy cost for the terminal. */
 import {
 	EXACT_TEXT,
 	exactStated,
@@ -10,8 +10,8 @@ import type { Output } from "../common/output.ts";
 import { fields, figure, printable } from "../common/text.ts";
 
 /**
- * The items under one heading for each kind of protection, then the status.
- * @param stated undefined from a node of an earlier release, which gives no blocks
+ * Formats the items under one heading per kind of protection, followed by the status.
+ * @param stated undefined if the node runs an earlier release, in which case there are no blocks
  */
 export function disclosureBlocks(stated: StatedDisclosure | undefined, out: Output): string[] {
 	if (stated === undefined) return [];
@@ -42,12 +42,15 @@ export function revealsExactly({ promise, disclosure }: Pick<JobDetail, "promise
 	return promise === undefined || exactStated(disclosure).length > 0;
 }
 
-/** What a job has cost after a round. Exact results are charged nothing, which must not read as epsilon 0. */
+/**
+ * Formats a job's privacy cost after a round. Exact results are not charged, which must not read as epsilon
+ * 0.
+ */
 export function spentText(epsilonSpent: number, isExact: boolean): string {
 	return isExact && epsilonSpent === 0 ? EXACT_TEXT : `epsilon ${figure(epsilonSpent)}`;
 }
 
-/** What a job would take from a dataset's budget. */
+/** Formats the cost that a job would charge to a dataset's budget. */
 export function costText(budget: Record<"epsilonBefore" | "epsilonAfter" | "epsilonLimit", number>): string {
 	const { epsilonBefore, epsilonAfter, epsilonLimit } = budget;
 	const left = figure(Math.max(0, epsilonLimit - epsilonAfter));

@@ -1,4 +1,4 @@
-/** A job's rounds and its final evaluation, for a terminal. */
+/** Formats a job's rounds and final evaluation for the terminal. */
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import {
 	accuracyText,

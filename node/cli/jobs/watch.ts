@@ -100,7 +100,8 @@ async function follow(
 				if (done === true || value === undefined) break;
 				after = value.id;
 				const state = jobStateEvent(value)?.state;
-				// Charges after the last round have no event. A node that stops now must not hide the end.
+				// Charges after the last round emit no event, so fetch them. The job's end is reported even if the
+				// node has stopped.
 				if (state !== undefined && state in exitCodeOfEnd)
 					progress.excess(await client.call("job.show", { job: id }, { signal }).catch(() => ({})));
 				end =

@@ -12,7 +12,7 @@ import { printable } from "../common/text.ts";
 import type { WrittenFile } from "./modelExport.ts";
 import { datasetOf } from "./predictionFormats.ts";
 
-/** @param signedFiles those of the written files that the federation's signature should cover */
+/** @param signedFiles the written files that the federation's signature should cover */
 export async function exportWarnings(
 	node: RpcClient,
 	job: string,

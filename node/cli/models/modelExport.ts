@@ -12,7 +12,9 @@ export interface WrittenFile {
 	readonly sha256: string;
 }
 
-/** Throws `model.file_exists` unless `replace`, `model.wrong_hash`, and what the node answers. */
+/**
+ * @throws AlthingError `model.file_exists` unless `replace` is set, `model.wrong_hash`, and the node's errors
+ */
 export async function exportModel(
 	client: RpcClient,
 	request: { job: string; format: ModelFormat; directory: string; replace: boolean; personal: boolean },

@@ -14,7 +14,7 @@ import { type CheckedRows, withRows } from "./rowsFile.ts";
 /** Limits on the size of one RPC call. */
 const CELLS_A_CALL = 30_000;
 const ROWS_A_CALL = 10_000;
-/** Characters of a number with seven digits: `0.000001234567`. */
+/** The width of a number with seven significant digits, such as `0.000001234567`. */
 const NUMBER_WIDTH = 14;
 
 export type FileOptions = FormatFlags & { readonly sheet?: string };
@@ -32,12 +32,12 @@ interface OpenedRows extends CheckedRows {
 	readonly schema: DatasetSchema;
 }
 
-/** @throws AlthingError as `withRows` and the RPC method `model.predict` */
+/** @throws AlthingError the errors of `withRows` and of the RPC method `model.predict` */
 export function printPredictions(request: Request, personal: boolean): Promise<void> {
 	const { node, out, job } = request;
 	return withModelRows(request, async (opened) => {
 		const perCall = Math.min(ROWS_A_CALL, Math.ceil(CELLS_A_CALL / columnsOf(opened.schema.features).length));
-		// A job that is still training must not answer one file with two models.
+		// Pin the model, so that a job that is still training does not score one file with two models.
 		const model = opened.count > perCall ? opened.modelId : job;
 		async function* answers(): AsyncIterable<Predictions> {
 			for await (const rows of inCalls(opened, perCall))
@@ -121,7 +121,7 @@ function itemLines(items: readonly unknown[]): string {
 	return items.map((item) => `\t\t${jsonText(item)}`).join(",\n");
 }
 
-/** The widths of the columns are fixed before the first row. */
+/** Prints predictions as a table. Column widths are fixed before the first row. */
 async function printTable(answers: AsyncIterable<Predictions>, count: number, out: Output): Promise<void> {
 	const rowWidth = Math.max("ROW".length, String(count).length);
 	let row = 0;

@@ -63,7 +63,10 @@ export function withRows<T>(
 	});
 }
 
-/** Standard input and other pipes can be read only once. Undefined for any other path. */
+/**
+ * Returns a stream for standard input or another pipe, which can be read only once. Returns undefined for any
+ * other path.
+ */
 async function streamAt(path: string): Promise<AsyncIterable<Buffer> | undefined> {
 	if (path === "-") return process.stdin;
 	const found = await stat(path).catch(() => undefined);
@@ -84,7 +87,7 @@ async function checkedCount(blocks: Pass, description: DatasetSchema, path: stri
 	return count;
 }
 
-/** @param folder for copies of the file */
+/** @param folder the directory for copies of the file */
 async function passOf(
 	path: string,
 	folder: string,
@@ -158,7 +161,10 @@ async function jsonPass(path: string, description: DatasetSchema, options: RowsO
 	return () => [rows];
 }
 
-/** Enough for the first line. @throws AlthingError `usage.unreadable_file` */
+/**
+ * Reads enough of a file to cover its first line.
+ * @throws AlthingError `usage.unreadable_file`
+ */
 async function startOf(path: string): Promise<Buffer> {
 	try {
 		const file = await open(path);

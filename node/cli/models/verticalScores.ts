@@ -25,7 +25,7 @@ import { withScratchFolder } from "../common/scratchFolder.ts";
 import { type RowsOptions, tableOpener } from "../data/tableFile.ts";
 
 interface ScoreOptions extends Omit<RowsOptions, "stated"> {
-	/** What is stated about the formats of a file with the part's schema. */
+	/** Returns the formats declared for a file with the part's schema. */
 	readonly formatsOf?: (schema: DatasetSchema) => Promise<StatedFormats>;
 }
 

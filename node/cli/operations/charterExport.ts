@@ -8,7 +8,7 @@ import type { RpcClient } from "../../rpc/client.ts";
 import { charterFileName } from "../../threshold/requests/statements.ts";
 import { signatureFiles } from "../../threshold/signatureFiles.ts";
 
-/** @throws AlthingError `federation.file_exists` unless `replace`, and what the node answers */
+/** @throws AlthingError `federation.file_exists` unless `replace` is set, and the node's errors */
 export async function exportCharter(
 	client: RpcClient,
 	request: { version: number | undefined; directory: string; replace: boolean },

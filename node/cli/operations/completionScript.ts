@@ -6,7 +6,7 @@ interface Node {
 	readonly words: string;
 	readonly children: readonly { name: string; description: string }[];
 	readonly options: readonly { name: string; description: string }[];
-	/** The command that lists what its first argument may be. */
+	/** The command that lists the possible values of the first argument. */
 	readonly lists: string | undefined;
 }
 

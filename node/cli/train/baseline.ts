@@ -17,9 +17,10 @@ const MAX_PROBE_CELLS = 4000;
 const MIN_PROBES = 100;
 
 /**
- * Compares a model's noisy accuracy, given with its 95 % interval, with always predicting the most frequent class.
- * @param counts noisy, of each class
- * @returns that class's share, two standard errors of the difference, and a warning unless the model is ahead by these
+ * Compares a model's noisy accuracy and its 95% interval with the majority-class baseline.
+ * @param counts the noisy count of each class
+ * @returns the majority class's share, two standard errors of the difference, and a warning unless the model
+ *   leads by that margin
  */
 export function againstMajority(
 	accuracy: number,

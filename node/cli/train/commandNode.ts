@@ -11,8 +11,9 @@ import { initialize } from "../operations/initialize.ts";
 const ORGANIZATION = "This organization";
 
 /**
- * @param options.passphraseFile for a node that does not run
- * @throws AlthingError `train.member` for a member of a federation that does not run: its operator starts it
+ * @param options.passphraseFile used if the node is not running
+ * @throws AlthingError `train.member` if the node is a federation member and is not running, because only its
+ *   operator should start it
  */
 export async function withNode<T>(
 	session: Session,

@@ -3,7 +3,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { JsonObject } from "../../api/common.ts";
 
-/** @throws AlthingError `query.invalid` where the node would refuse it */
+/** @throws AlthingError `query.invalid` if the node would refuse the query */
 export function countQuery({ label }: DatasetSchema, epsilon: number): JsonObject {
 	const asked: JsonObject =
 		label.kind === "class"

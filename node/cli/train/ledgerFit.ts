@@ -1,10 +1,11 @@
 /**
- * The largest epsilon of a training with which the ledger states no more than `--epsilon` for the whole command.
+ * Finds the largest training epsilon for which the ledger reports at most `--epsilon` for the whole command.
  *
- * A job's noise is calibrated by its privacy-loss distribution, but the ledger composes Renyi curves in a filter, which is
- * looser in two cases. A sampled Gaussian's curve rises steeply from about order 2 z^2 log(1 / q) on, so with the little
- * noise z that a small sampling rate q needs, only low orders are left. And the filter has little weight on the high
- * orders that suit an epsilon far below the account's limit.
+ * A job's noise is calibrated with its privacy loss distribution, but the ledger composes Renyi curves in a
+ * filter, which is looser in two cases:
+ * - A subsampled Gaussian's curve rises steeply from about order 2 z^2 log(1 / q). A small sampling rate q
+ *   needs little noise z, which leaves only low orders.
+ * - The filter puts little weight on the high orders that suit an epsilon far below the account's limit.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { roundEvent } from "../../../src/privacy/accounting/calibration.ts";
@@ -57,8 +58,8 @@ const BISECTIONS = 12;
 const MARGIN = 0.99;
 
 /**
- * @param share the training's part of the command's epsilon and delta; the result is at most its epsilon
- * @throws AlthingError `train.epsilon_too_small` where the ledger states more whatever the noise
+ * @param share the training's share of the command's epsilon and delta. The result is at most this epsilon.
+ * @throws AlthingError `train.epsilon_too_small` if the ledger would report more at any noise level
  */
 export function fittingEpsilon(
 	{ epsilon, filter: limits, before }: Allowance,

@@ -161,7 +161,7 @@ function anonymous(findings: Findings): Findings {
 	);
 }
 
-/** The plan, with the operator's answers where the file is too small. Nothing is charged. */
+/** Returns the measuring plan, asking the operator if the file is too small. Charges nothing. */
 async function planned(
 	{ options, out }: Run,
 	name: string,

@@ -15,7 +15,10 @@ const MODEL_FILES: Readonly<Record<ModelFormat, readonly string[]>> = {
 const CARD_FILE = /^model-card\.(?:md|json)$/;
 const EXPLANATION_FILE = /^effects\.json$|\.svg$/;
 
-/** Creates nothing. @throws AlthingError `model.file_exists`, `train.bad_output` */
+/**
+ * Checks the output folder without creating it.
+ * @throws AlthingError `model.file_exists`, `train.bad_output`
+ */
 export async function requireOutputFolder({ output, force, format, model }: TrainOptions): Promise<void> {
 	const directory = resolve(output);
 	const refuse = (why: string): never => {

@@ -15,11 +15,14 @@ export interface Run {
 	readonly options: TrainOptions;
 	/** Epsilon charged so far, at most, by step. */
 	readonly spent: { description: number; size: number; training: number };
-	/** For the operator. They may hold exact counts. */
+	/** Warnings for the operator. They may contain exact counts. */
 	readonly warnings: string[];
 }
 
-/** A registered dataset to train on. The node has checked the job for its public size, and the count before it. */
+/**
+ * A registered dataset to train on. The node has checked the job, at the dataset's public size, and the count
+ * query that precedes it.
+ */
 export interface Prepared {
 	readonly dataset: string;
 	readonly schema: DatasetSchema;
@@ -63,7 +66,7 @@ const REFUSALS = {
 	training: /^(?:job|data|budget|policy)\./,
 };
 
-/** @throws AlthingError with the code of what would refuse the job, or the releases before it */
+/** @throws AlthingError with the code that the job, or a release before it, would be refused with */
 export async function check({ client }: Run, request: ParamsOf<"train.check">): Promise<void> {
 	await client.call("train.check", request, READING);
 }

@@ -79,7 +79,7 @@ function isBinary(tally: ColumnTally): boolean {
 	return tally.countOf(["0", "1"]) === tally.kinds.number;
 }
 
-/** Whether most records have a number that is not among a few whole ones. */
+/** Whether most records hold a number outside a small set of integers. */
 function isQuantity(tally: ColumnTally): boolean {
 	const whole = ["0", "1", ...tally.values.keys.keys()]
 		.filter((value) => /^-?\d+$/.test(value))
@@ -98,7 +98,10 @@ const QUESTIONS = {
 	"yes-no": "categories, such as yes,no",
 } as const;
 
-/** Asks for each open column until its answer is valid. @throws AlthingError `train.cancelled` */
+/**
+ * Prompts for each undeclared column until the answer is valid.
+ * @throws AlthingError `train.cancelled`
+ */
 export async function askDeclarations(
 	label: string,
 	open: readonly OpenColumn[],
@@ -221,7 +224,7 @@ async function writeOnce(stem: string, text: string): Promise<string> {
 	}
 }
 
-/** The command line of `args` with a schema file in place of its declarations, for a POSIX shell. */
+/** Returns the POSIX shell command for `args`, with a schema file instead of the column declarations. */
 export function commandWith(args: readonly string[], schemaFile: string): string {
 	const isFlag = (arg: string | undefined): boolean => /^--(?:bounds|categories|ignore)$/.test(arg ?? "");
 	const kept = args.filter((arg, i) => !isFlag(arg.split("=")[0]) && !isFlag(args[i - 1]));

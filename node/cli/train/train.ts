@@ -45,13 +45,13 @@ export interface Trained extends ShownMetrics {
 	readonly majorityAccuracy?: number | undefined;
 	/** About two standard errors of the difference between the two accuracies. */
 	readonly accuracyMargin?: number | undefined;
-	/** For the operator: they may hold exact counts. */
+	/** Warnings for the operator. They may contain exact counts. */
 	readonly warnings: readonly string[];
 }
 
 const POLL_MS = 250;
 
-/** @throws AlthingError `train.*`, `data.*` and the node's refusals; each says what the run has cost */
+/** @throws AlthingError `train.*`, `data.*` and the node's refusals. Each reports the budget spent so far. */
 export async function train(
 	{ out }: Session,
 	client: RpcClient,
@@ -98,7 +98,7 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 	const counts = await countRecords(run, dataset, schema, shares.sizeEpsilon);
 	const size = sizeFrom(counts, shares.sizeEpsilon, publicTrainingRows);
 	const wanted = jobFor(run, prepared, size);
-	// At the edge of a limit, the job for the noisy size may not fit where the one that was checked does.
+	// Close to a limit, the job for the noisy size may not fit although the one checked earlier does.
 	const spec = await check(run, { dataset, spec: wanted }).then(
 		() => wanted,
 		() => jobFor(run, prepared, publicSize(publicTrainingRows)),
@@ -280,7 +280,7 @@ function freeName(path: string, taken: ReadonlySet<string>): string {
 	}
 }
 
-/** Noisy counts of the records: one for each class, or one in all for a numeric label. */
+/** Returns noisy record counts: one per class, or a single total for a numeric label. */
 async function countRecords(
 	run: Run,
 	dataset: string,

@@ -29,7 +29,7 @@ export interface Shares {
 export interface Size {
 	/** An estimate of the number of records. */
 	readonly rows: number;
-	/** At least the number of training records that the node judges the job by. */
+	/** An upper bound on the number of training records that the node checks the job against. */
 	readonly maxTrainingRows: number;
 }
 
@@ -43,12 +43,14 @@ const MIN_SAMPLING_RATE = 0.0035;
 const MIN_ROUNDS = 100;
 const MAX_ROUNDS = 500;
 const ROWS_PER_ROUND = 20;
-/** Bounds the square of the sampling rate times the rounds, with which a round's noise grows. */
+/** The limit on samplingRate^2 * rounds, which determines how much noise a round needs. */
 const MAX_SQUARED_EXPOSURE = 2;
-/** The command shows no learning curve, so the final model gets the whole held-out budget. */
+/** The command shows no learning curve, so the final model gets the whole evaluation budget. */
 const NO_CURVE = { finalEvaluationShare: 1 };
 const MOMENTUM = 0.9;
-/** Standard deviation that noise alone may leave in a weight: the learning rate is lowered to keep it. */
+/**
+ * The maximum standard deviation that noise may add to a weight. The learning rate is lowered to satisfy it.
+ */
 const WEIGHT_NOISE = 1;
 /** Records that a tree job has room for, at least. */
 const MIN_CAPACITY = 100_000;
@@ -95,7 +97,7 @@ interface Terms {
 	/** The training's share of the command's epsilon and delta. */
 	readonly privacy: Privacy;
 	readonly size: Size;
-	/** Lowers the job's epsilon where the ledger would state more than the command's. */
+	/** Lowers the job's epsilon if the ledger would report more than the command's epsilon. */
 	readonly allowance: Allowance;
 	/** A sentence for the model card. */
 	readonly about?: string;
@@ -143,7 +145,7 @@ export function trainingJob(
 		training: {
 			algorithm: "fedsgd",
 			rounds,
-			// Sums are divided by the bound, not by the batch that is drawn.
+			// Sums are divided by the bound rather than by the actual batch size.
 			serverLearningRate: Math.min(
 				1000,
 				Number(((learningRate * size.maxTrainingRows) / trainingRows).toPrecision(3)),

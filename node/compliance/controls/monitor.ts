@@ -17,7 +17,7 @@ import { Observer } from "./observer.ts";
 import type { ControlParts } from "./parts.ts";
 
 export class Monitor {
-	/** Of the whole log, as of the last refresh. */
+	/** The evidence from the whole log, as of the last refresh. */
 	readonly evidence = new Evidence();
 	readonly #parts: ControlParts;
 	readonly #stopping: AbortSignal;
@@ -43,7 +43,7 @@ export class Monitor {
 	}
 
 	/**
-	 * Brings the assessment up to date.
+	 * Refreshes the assessment.
 	 * @param isAsked whether a caller is waiting, in which case recent observations are repeated too
 	 */
 	refresh(isAsked: boolean): Promise<void> {
@@ -64,7 +64,10 @@ export class Monitor {
 		await this.#last;
 	}
 
-	/** As of the last refresh. A period takes a pass over the log of its own, which the signal ends. */
+	/**
+	 * Returns the assessment as of the last refresh. Assessing a period requires a separate pass over the log,
+	 * which `signal` aborts.
+	 */
 	async assess(laws: readonly Law[], scope: Scope, signal: AbortSignal): Promise<Assessment> {
 		if (scope.from === undefined && scope.to === undefined)
 			return this.#inTurn(async () => this.#assessKnown(laws, scope));

@@ -28,7 +28,9 @@ export class Observer {
 	#nextThoroughMs = 0;
 	#nextReplayMs = 0;
 
-	/** @param known of the whole log; up to date whenever {@link observe} is called */
+	/**
+	 * @param known the evidence from the whole log, which must be current whenever {@link observe} is called
+	 */
 	constructor(parts: ControlParts, known: Evidence) {
 		this.#parts = parts;
 		this.#known = known;

@@ -11,7 +11,7 @@ export function columnName(cell: string): string {
 	return normalText(cell.replace(/[\s\ufeff]+/g, " "));
 }
 
-/** @param names as `caseless` gives them */
+/** @param names the known names, normalized with `caseless` */
 export function knownNames(row: readonly string[], names: ReadonlySet<string>): number {
 	return new Set(row.map((cell) => caseless(columnName(cell)))).intersection(names).size;
 }

@@ -17,7 +17,7 @@ const COMMA_GROUPS = /^[+-]?[1-9]\d{0,2}(?:,\d{3}){2,}$/;
 /** Ambiguous between a thousands separator and a decimal mark, such as 1,200. */
 const EITHER = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/;
 const SLASH_DATE = /^(\d{1,2})\/(\d{1,2})\/\d{4}(?:$|[ T])/;
-/** A cell without one is none of the above. */
+/** A cell without one of these marks matches none of the patterns above. */
 const MARK = /[.,/]/;
 
 /**

@@ -173,7 +173,7 @@ async function valuesInFile(
 	}
 }
 
-/** Whether `dataset` is what the earlier command measured and registered in place of the provisional `before`. */
+/** Whether the earlier command measured `dataset` and registered it to replace the provisional `before`. */
 function isMeasuredFrom(
 	dataset: RegisteredDataset,
 	before: RegisteredDataset,

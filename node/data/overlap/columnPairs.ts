@@ -124,8 +124,8 @@ function similarPairs(earlier: Sketch, added: Sketch, likeness: (pair: Pair) => 
 const CONTEXT_BITS = 32;
 
 /**
- * Tells apart columns with equal distributions, such as yes/no columns that were renamed and reordered, by the rows
- * in which their values occur. Needs all distinct rows of two tables of equal width.
+ * Distinguishes columns with equal distributions, such as yes/no columns that were renamed and reordered, by
+ * the rows in which their values occur. Requires all distinct rows of two tables of equal width.
  */
 function pairedByContext(earlier: Sketch, added: Sketch): Pair[] {
 	const isComplete = earlier.threshold === DIGEST_RANGE && added.threshold === DIGEST_RANGE;

@@ -52,8 +52,8 @@ export async function openLocation(
 }
 
 /**
- * Finds out how to read a source that is not registered: what the file is, and the format of each described column.
- * @param stated wins over what the schema states
+ * Determines how to read an unregistered source: its file type and the format of each column in the schema.
+ * @param stated formats that override the schema's
  * @throws AlthingError `data.*`: see {@link recognized} and decideFormats
  */
 export async function examined(

@@ -28,9 +28,9 @@ export function pointConventionOf({
 }
 
 /**
- * @param source of the location, with all columns of a text file opened as texts
+ * @param source the location's source, with all columns of a text file opened as text
  * @returns the location with its formats, and warnings for the operator
- * @throws AlthingError as {@link decideFormats}, `data.pass_ended`
+ * @throws AlthingError `data.pass_ended`, and the errors of {@link decideFormats}
  */
 export async function withFormats(
 	location: StreamedLocation,

@@ -12,7 +12,7 @@ const causeSchema = z.object({
 	/** A user-chosen name. It never leaves the node. */
 	subject: z.string().optional(),
 	labels: z.partialRecord(z.enum(["job", "peer", "check", "attestation", "route"]), z.string()).optional(),
-	/** Of an event: its index in the audit log. */
+	/** For an event alert, the event's index in the audit log. */
 	entry: z.int().optional(),
 });
 

@@ -21,7 +21,7 @@ export class AlertStore {
 	readonly #alerts = new Map<string, Alert>();
 	#last: Promise<unknown> = Promise.resolve();
 
-	/** @param onState told of each alert that fires or resolves */
+	/** @param onState called whenever an alert fires or resolves */
 	constructor(store: IntegrationParts["store"], routes: readonly Route[], onState: (alert: Alert) => void) {
 		this.#collection = store.collection("alerts", alertSchema);
 		this.#routes = routes;

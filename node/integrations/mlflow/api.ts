@@ -105,7 +105,7 @@ export class MlflowApi {
 		await this.#post("metrics", "runs/log-batch", { run_id, metrics, tags: pairs(tags) }, anything);
 	}
 
-	/** @param folder as {@link artifactFolder} gives it */
+	/** @param folder the result of {@link artifactFolder} */
 	async upload(folder: string, { name, bytes }: Pick<ModelArtifact, "name" | "bytes">): Promise<void> {
 		const path = `mlflow-artifacts/artifacts/${folder}/${name}`;
 		await this.#transport.send(

@@ -10,7 +10,7 @@ export class Backlog {
 	readonly #waiting = new Set<string>();
 	readonly #pauses = new Map<string, { readonly untilMs: number; readonly retryMs: number }>();
 
-	/** A pause that the job is in goes on. */
+	/** Queues a job without ending its current pause. */
 	add(job: string): void {
 		this.#waiting.add(job);
 	}
@@ -34,7 +34,7 @@ export class Backlog {
 		return { waitMs };
 	}
 
-	/** What the job does next is gathered until `untilMs`. */
+	/** Records a success. The job's next changes are batched until `untilMs`. */
 	succeeded(job: string, untilMs: number): void {
 		this.#pauses.set(job, { untilMs, retryMs: FIRST_RETRY_MS });
 	}

@@ -48,8 +48,8 @@ const MODEL_TAG = "althing.model";
 const ROUNDS_PER_BATCH = 90;
 
 /**
- * @param job one that may leave (disclosure.ts)
- * @param model of a completed job
+ * @param job a job that may be exported (disclosure.ts)
+ * @param model the job's model, if it has completed
  */
 export async function updateRun(
 	job: JobDetail,
@@ -105,7 +105,7 @@ async function sendModel(
 	for (const file of model.signature === undefined ? [] : signatureFiles(model.signature))
 		await api.upload(folder, file);
 	const name = config.modelPrefix + job.name;
-	// By the tag, a version that somebody has deleted stays deleted.
+	// Checking the tag first keeps a deleted version from being registered again.
 	let version =
 		/^models:\/.*\/(\d{1,10})$/.exec(run.tags.get(MODEL_TAG) ?? "")?.[1] ??
 		(await api.findVersion(name, run));

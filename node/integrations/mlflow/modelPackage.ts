@@ -16,7 +16,7 @@ const REQUIREMENTS = ["mlflow", "numpy", "onnxruntime>=1.18", "pandas"];
 /** The column in MLflow's database has 5,000 characters. */
 const LONGEST_DESCRIPTION = 4900;
 
-/** What goes beside model.onnx. */
+/** Returns the files that accompany model.onnx. */
 export async function packageFiles(
 	model: ModelDetail,
 	runId: string,

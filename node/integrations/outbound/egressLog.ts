@@ -15,7 +15,10 @@ export class EgressLog {
 		this.#audit = audit;
 	}
 
-	/** Durable when it resolves. @param path tells apart equal bytes that go to different places of one host */
+	/**
+	 * Logs an entry, and resolves once it is durable.
+	 * @param path distinguishes identical payloads sent to different paths on one host
+	 */
 	async enter(entry: NewEntry, path = ""): Promise<void> {
 		const key = JSON.stringify([entry, path]);
 		if (this.#entered.has(key)) return;

@@ -77,7 +77,10 @@ export function listIdOf(secret: Uint8Array): string {
 /** All jobs' counts on one node. */
 export class KeyQuota {
 	readonly #options: KeyQuotaOptions;
-	/** By job id. Checks and changes are synchronous, so concurrent jobs cannot both take the last keys. */
+	/**
+	 * Key counts by job id. Checks and changes are synchronous, so concurrent jobs cannot both take the last
+	 * keys.
+	 */
 	readonly #jobs = new Map<string, JobKeys>();
 	#loaded: Promise<void> | undefined;
 

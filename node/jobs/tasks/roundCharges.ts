@@ -48,9 +48,9 @@ interface RoundChargesOptions {
 
 export class RoundCharges {
 	readonly #options: RoundChargesOptions;
-	/** By job and round. */
+	/** Held contributions, keyed by job and round. */
 	readonly #contributions = new Map<string, HeldContribution>();
-	/** By job: names of participations that are charged already. */
+	/** For each job, the names of the participations that are already charged. */
 	readonly #paid = new Map<string, Set<string>>();
 
 	constructor(options: RoundChargesOptions) {

@@ -135,8 +135,8 @@ export async function createNode(
 				scoreParams: {
 					decayInterval: GOSSIP_BEAT_SECONDS * 1000,
 					behaviourPenaltyDecay: 0.2 ** GOSSIP_BEAT_SECONDS,
-					// By default more than ten members behind one address, as behind a relay, silence one
-					// another. Who may speak is the charter's matter (gate.ts).
+					// With the default weight, more than ten members behind one address, such as a relay, would silence
+					// one another. The charter decides who may publish (gate.ts).
 					IPColocationFactorWeight: 0,
 				},
 				// The outbound stream has no back-pressure ("TODO" in gossipsub/src/stream.ts).
@@ -149,7 +149,7 @@ export async function createNode(
 			...(relay.serve === true
 				? {
 						relay: circuitRelayServer({
-							// By default 128 KiB and 2 minutes: no model update would pass (measured).
+							// The default limits of 128 KiB and 2 minutes are too small for a model update.
 							reservations: { maxReservations: 64, applyDefaultLimit: false },
 						}),
 					}

@@ -41,10 +41,10 @@ import type { FederationNames } from "./wire/names.ts";
 
 const MAX_LEARNED_PEERS = 1_000;
 const MAX_LEARNED_ADDRESSES = 16;
-/** Addresses are dialled one after another, the next one after this long; a peer that did not answer gets more time. */
+/** The delay before a peer's next address is dialed. A peer that did not answer gets the longer delay. */
 const ADDRESS_DIAL_MS = 2_000;
 const PATIENT_DIAL_MS = 6_000;
-/** How long a message waits for a peer that is being dialled. */
+/** How long a message waits for a peer that is being dialed. */
 const DIAL_WAIT_MS = 10_000;
 /** How long a broken payload waits for the link to come back before it fails. */
 const RELINK_MS = 10_000;
@@ -178,7 +178,7 @@ export class Libp2pNetwork implements Network {
 		});
 	}
 
-	/** Starts listening and dialling. Rejects with `network.port_taken` naming the port. */
+	/** Starts listening and dialing. Rejects with `network.port_taken`, which names the port. */
 	async start(node: Node, closeStore: () => Promise<void>): Promise<void> {
 		this.#node = node;
 		this.#closers.push(closeStore);
@@ -560,8 +560,8 @@ export class Libp2pNetwork implements Network {
 		const addresses = [...new Set(known.map((address) => withPeer(address, peer)))]
 			.map((address) => parseAddress(address))
 			.filter((address) => address !== undefined);
-		// Dialling by id alone would make libp2p search the DHT for up to ten seconds; the
-		// discovery loop does that for all members at once.
+		// Dialing by id alone would make libp2p search the DHT for up to ten seconds. The discovery loop runs
+		// that search for all members together.
 		if (addresses.length === 0) throw unreachable(peer, "its address is unknown");
 		const settled = new AbortController();
 		const met = new AbortController();

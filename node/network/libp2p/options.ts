@@ -103,7 +103,7 @@ export interface NetworkOptions {
 	/** Directory of the address book; without it addresses are forgotten at the end. */
 	readonly dataDirectory?: string;
 	readonly relay?: {
-		/** Forward connections between members of which one cannot be dialled. */
+		/** Relay connections between members when one of them cannot be dialed. */
 		readonly serve?: boolean;
 		/** Relay multiaddrs (with `/p2p/`) to be reachable through. */
 		readonly use?: readonly string[];

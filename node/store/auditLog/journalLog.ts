@@ -185,7 +185,10 @@ export class JournalLog implements AuditLog {
 		return newestFirst.slice(0, limit).reverse();
 	}
 
-	/** Where entries may match, in order; neighbouring tiles are joined up to a length. */
+	/**
+	 * Returns the ranges that may contain matching entries, in order. Adjacent tiles are merged up to a maximum
+	 * length.
+	 */
 	#ranges(filter: EntryFilter, mostEntries: number): { from: number; to: number }[] {
 		const ranges: { from: number; to: number }[] = [];
 		const end = Math.min(filter.to ?? Infinity, this.size);

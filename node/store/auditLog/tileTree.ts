@@ -7,10 +7,10 @@ import { TILE_ENTRIES, TILE_HEIGHT } from "./tiles.ts";
 
 export class TileTree {
 	readonly #frontier: Frontier;
-	/** By height above a tile. */
+	/** The tree's hashes, indexed by height above the tiles. */
 	readonly #levels: Uint8Array[][] = [];
 
-	/** @param tileHashes of the tiles that are full, in order */
+	/** @param tileHashes the hashes of the full tiles, in order */
 	constructor(tileHashes: readonly Uint8Array[]) {
 		const overTiles = new Frontier();
 		for (const tileHash of tileHashes)

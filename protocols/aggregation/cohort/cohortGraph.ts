@@ -41,7 +41,7 @@ const STRETCH = { N: 2 ** 15, r: 8, p: 1, maxmem: 2 ** 26 };
  * The cache size. It exceeds the number of concurrent jobs, each of which needs its seed whenever it resumes.
  */
 const KEPT_SEEDS = 64;
-/** By the beacon, oldest first. */
+/** Cached seeds, keyed by beacon, oldest first. */
 const seeds = new Map<string, Uint8Array>();
 
 /**
@@ -57,8 +57,8 @@ export function graphSeedOf(beacon: Uint8Array): Uint8Array {
 }
 
 /**
- * @param members sorted
- * @param seed 32 bytes that nobody could choose after the members were known; not used by a complete graph
+ * @param members the sorted members
+ * @param seed 32 bytes that no party could choose once the members were known. A complete graph ignores it.
  */
 export function cohortGraph(
 	members: readonly PeerId[],

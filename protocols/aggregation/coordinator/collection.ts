@@ -386,7 +386,7 @@ export class Collection {
 		return this.#metas.get(member);
 	}
 
-	/** Signed metas of everybody whose input is here, sorted. */
+	/** Returns the signed metadata of every complete input, sorted. */
 	metas(): InputMeta[] {
 		const complete = [...this.#metas.values()].filter(({ author }) => this.#isComplete(author));
 		return complete.sort((a, b) => (a.author < b.author ? -1 : 1));

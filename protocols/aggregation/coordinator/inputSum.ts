@@ -26,7 +26,7 @@ export class InputSum {
 	/** Whether the worker's pending result must be discarded. */
 	#inVain = false;
 
-	/** @param workId of the tasks that the owner passes on to {@link completed} */
+	/** @param workId the id of the tasks whose results the owner passes to {@link completed} */
 	constructor(config: Pick<AggregationConfig, "length" | "modulusBits">, workId: string) {
 		this.#config = config;
 		this.#workId = workId;

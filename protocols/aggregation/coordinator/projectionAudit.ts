@@ -46,8 +46,8 @@ export class ProjectionAudit {
 	readonly #silent = new Set<PeerId>();
 
 	/**
-	 * @param workPrefix of the work ids, before the survivor's name
-	 * @param hashOf the input hash that a survivor signed, where it is known here
+	 * @param workPrefix the part of each work id before the survivor's name
+	 * @param hashOf returns the input hash that a survivor signed, if this node knows it
 	 */
 	constructor(
 		context: Context,

@@ -1,6 +1,7 @@
 /**
- * Makes a conviction inside a cohort known to all members. Only its cohort can check the proof that a dealer spoiled
- * the sum, so its members attest to it; the combiner collects a quorum and shows it to everybody.
+ * Announces a conviction within one cohort to all members. Only that cohort can verify the proof that a
+ * dealer corrupted the sum, so its members attest to it. The combiner collects a quorum of attestations and
+ * broadcasts it.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
@@ -64,7 +65,7 @@ export class Convictions {
 		if (combiner === this.#config.self.peer) this.report(out, combiner);
 	}
 
-	/** Sends what this member knows to the combiner, or to everybody if it is the combiner. */
+	/** Sends what this member knows to the combiner. The combiner sends it to all members. */
 	report(out: TreeCollector, combiner: PeerId): void {
 		const { cohorts, self } = this.#config;
 		if (this.#own !== undefined && !this.#certified.has(this.#own.offender)) out.send(combiner, this.#own);

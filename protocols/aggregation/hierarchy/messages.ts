@@ -46,7 +46,10 @@ const treeMessages = [
 	z.strictObject({ kind: z.literal("absent"), cohort }),
 	/** To the combiner: the author has checked the proof that a member of its cohort spoiled the sum. */
 	z.strictObject({ kind: z.literal("convictionVote"), offender: peerId, signed: signedStatementSchema }),
-	/** From the combiner to everybody, and back to a later one: a quorum of the offender's cohort has checked it. */
+	/**
+	 * A conviction that a quorum of the offender's cohort has verified. The combiner sends it to all members,
+	 * which pass it to later combiners.
+	 */
 	z.strictObject({ kind: z.literal("convicted"), offender: peerId, certificate }),
 	/** Down to an included cohort: all additions of the tree. The payload is the totals on that cohort's path. */
 	z.strictObject({

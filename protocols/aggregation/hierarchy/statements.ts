@@ -27,7 +27,7 @@ export interface CertificateOfCohort {
 	readonly certificate: Certificate;
 }
 
-/** Which round of which job. */
+/** Identifies a round of a job. */
 export interface RoundName {
 	readonly federationId: string;
 	readonly jobId: string;
@@ -58,7 +58,10 @@ export function rootValue(
 	return hashFields(`${DOMAIN}/root-of-additions`, dealing, additionsHash, ...sums);
 }
 
-/** The value that a cohort attests to when a member spoiled its sum, and that all members decide on in place of a root. */
+/**
+ * Returns the value that a cohort attests to when a member corrupted its sum. All members then decide on it
+ * instead of a root.
+ */
 export function convictionValue(dealing: Uint8Array, offender: PeerId): Uint8Array {
 	return hashFields(`${DOMAIN}/conviction`, dealing, offender);
 }
@@ -119,7 +122,7 @@ export function certifiedBy(
 		if (dealt === undefined || statement.kind !== "final" || !equalBytes(statement.value, value)) continue;
 		const slot = slotOfCohort(cohort);
 		const { electorate, graphSeed } = dealt;
-		// The seed of the cohort's ring stands for who its members are.
+		// The seed of the cohort's ring identifies its members.
 		const name = Buffer.from(JSON.stringify([slot.scope, slot.subject, slot.instance]));
 		const sound = computations.once(
 			"certificate",

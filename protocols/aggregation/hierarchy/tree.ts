@@ -31,7 +31,7 @@ import type { TreeCollector, TreeConfig, TreeEffects } from "./treeConfig.ts";
 /** The sum over all included cohorts. */
 export interface RootSum {
 	readonly sum: Uint32Array;
-	/** Of all included cohorts, sorted. */
+	/** The survivors of all included cohorts, sorted. */
 	readonly survivors: readonly PeerId[];
 	readonly included: readonly CohortStatement[];
 }

@@ -18,7 +18,7 @@ import { matesOf, statedMask, type ValidationScope } from "./transcript.ts";
  */
 export interface RevealedMasks {
 	readonly self: ReadonlyMap<PeerId, Uint8Array>;
-	/** By `${survivor} ${dropped}`. */
+	/** Keyed by `${survivor} ${dropped}`. */
 	readonly dropped: ReadonlyMap<string, Uint8Array>;
 	/** The projections of the masked sum. */
 	readonly sum: Uint8Array;

@@ -74,7 +74,7 @@ export interface MaskedInput extends Masks {
 	readonly isWithinBound: boolean;
 }
 
-/** A neighbour's sharing, with this node's share of it; `index` is 0 where it holds none. */
+/** A neighbor's sharing with this node's share of it. `index` is 0 if this node holds no share. */
 interface ShownShare extends SealedShare {
 	readonly bundle: Bundle;
 }
@@ -390,8 +390,8 @@ export class Contributor {
 	}
 
 	/**
-	 * @param isCommitted the sealed share is the one that the sharing commits to for this node
-	 * @returns true for a sharing that is new and sound
+	 * @param isCommitted whether the encrypted share matches the sharing's commitment for this node
+	 * @returns whether the sharing is new and valid
 	 */
 	#takeSharing(roster: Roster, { bundle, index }: ShownShare, isCommitted: boolean, out: Outbox): boolean {
 		const { config, coordinator } = this.#context;

@@ -25,7 +25,7 @@ export interface HeldSecrets {
 	readonly selfSeed: Uint8Array | undefined;
 	/** Towards each mate. */
 	readonly pairSeeds: ReadonlyMap<PeerId, Uint8Array>;
-	/** Of each dealer. */
+	/** The share received from each dealer. */
 	readonly shares: Iterable<readonly [PeerId, DealtShare]>;
 }
 

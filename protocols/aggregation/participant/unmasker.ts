@@ -64,7 +64,10 @@ export class Unmasker {
 		return this.#conviction !== undefined || (this.#opening !== undefined && this.#release === undefined);
 	}
 
-	/** Gives the outcome to a participant that is still collecting. @returns false while there is none */
+	/**
+	 * Sends the outcome to a participant that is still collecting.
+	 * @returns false if there is no outcome yet
+	 */
 	show(to: PeerId, out: Outbox): boolean {
 		const proposed = this.#decided && this.#voter.proposalOf(this.#decided);
 		if (this.#opening !== undefined && this.#decided !== undefined && proposed !== undefined) {

@@ -117,7 +117,7 @@ export class Phases {
 		if (phase === undefined) return;
 		if (phase.inTurns === true) this.#askNext(phase, out);
 		const next = phase.next(this.#waited, out);
-		// What was asked of this node itself was answered within the call.
+		// Requests to this node itself were answered during the call.
 		if (next === undefined || this.#phase !== phase) return;
 		if (next === "ended") this.end(undefined, out);
 		else if ("gaveUp" in next) this.end(next.gaveUp, out);

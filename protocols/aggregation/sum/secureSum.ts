@@ -81,9 +81,9 @@ export interface RoundSum
 	/** Whether the leader can start a new sum, having no earlier proposal to finish. */
 	readonly isFree: boolean;
 	readonly certificate: Certificate | undefined;
-	/** What was decided, once that is known. */
+	/** The decided value, once it is known. */
 	readonly value: SumValue | undefined;
-	/** Whose inputs are in the decided sum, if this member was shown it. */
+	/** The members whose inputs are in the decided sum, if this member has seen the list. */
 	readonly survivors: readonly PeerId[] | undefined;
 	/** Iteration whose session has this member's input, if it is in the decided sum. */
 	readonly opened: number | undefined;
@@ -132,7 +132,7 @@ export class SecureSum implements RoundSum {
 	#from: Uint8Array | undefined;
 	/** This member's contribution that is ready, in a buffered round. */
 	#offered: number | undefined;
-	/** Buffered rounds: what the coordinators have reported so far. */
+	/** In buffered rounds, the idle seats that coordinators have reported so far. */
 	readonly #idleSeats = new Map<PeerId, number>();
 	/** Pairs of another coordinator and a member that it reported, which count once. */
 	readonly #reported = new Set<string>();
@@ -334,7 +334,7 @@ export class SecureSum implements RoundSum {
 		return this.#decision.alive.size >= smallestRoster(rulesOf(iteration).minimumSurvivors);
 	}
 
-	/** Buffered rounds: what was ready before the session. */
+	/** In buffered rounds, offers the input that was ready before the session started. */
 	#offerTo(out: Collector, iteration: number, session: AggregationSession): void {
 		if (this.#offered !== undefined) this.#relay(out, iteration, session.offer(this.#offered));
 	}
@@ -388,7 +388,7 @@ export class SecureSum implements RoundSum {
 		let session = this.#sessions.get(iteration);
 		if (session === undefined) {
 			const isCalled = from === leaderOf(iteration) && this.#decision.isOpen(iteration);
-			// Of a session that this member missed, the one that was decided on still matters.
+			// A session that this member missed still matters if it is the decided one.
 			if (!isCalled && !isDecided) return;
 			session = this.#openSession(rulesOf, iteration);
 			this.#offerTo(out, iteration, session);

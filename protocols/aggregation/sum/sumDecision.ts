@@ -52,7 +52,7 @@ export interface Candidates {
 	 * could complete the certificate.
 	 */
 	isConfirmed(sum: NamedSum): boolean;
-	/** Whether enough members are connected for a sum, whoever leads. */
+	/** Whether enough members are connected for a sum, regardless of the leader. */
 	canSum(iteration: number): boolean;
 	/** Whether this member, as leader, can only repeat itself, so that others need not wait for it. */
 	isMute(iteration: number): boolean;
@@ -69,7 +69,7 @@ export interface Generations {
 export interface SumDecisionOptions extends BeaconKeyOptions {
 	readonly self: SigningKey;
 	readonly slot: Slot;
-	/** By default q of all members. */
+	/** The quorum rule. Defaults to q of all members. */
 	readonly isQuorum?: QuorumRule | undefined;
 	readonly leaderOf: (iteration: number) => PeerId;
 	readonly timing?: LeaderTiming | undefined;
@@ -185,7 +185,7 @@ export class SumDecision {
 		return this.#decision.certificate;
 	}
 
-	/** What was decided, once that is known. */
+	/** The decided value, once it is known. */
 	get value(): SumValue | undefined {
 		const hash = this.#decision.value;
 		return hash && this.#valueNamed(hash);

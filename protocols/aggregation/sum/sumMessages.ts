@@ -34,7 +34,7 @@ export type SumMessage =
 	| { readonly kind: "session"; readonly iteration: number; readonly body: Uint8Array }
 	| { readonly kind: "heartbeat"; readonly iteration: number };
 
-/** Of one sum, or of a tree of them. */
+/** A message of a single sum or of a tree of sums. */
 export type RoundMessage =
 	| SumMessage
 	| { readonly kind: "cohort"; readonly message: SumMessage }

@@ -28,7 +28,7 @@ export function coordinatesOfPiece(vectors: number): number {
 	return Math.min(MAX_PIECE, blocks * ALIGNMENT);
 }
 
-/** Which coordinates of their vectors a piece has. */
+/** The slice of the vectors that a piece covers. */
 interface Part {
 	readonly modulusBits: ModulusBits;
 	/** The offset of the slice, a multiple of 8 so that packed slices are whole bytes. */
@@ -58,7 +58,10 @@ export type VectorPiece =
 			/** In which form the sum is wanted. */
 			readonly as: "packed" | "values";
 	  })
-	/** What the part adds to the projections of its vectors, which are used up, and of the masks that keys expand to. */
+	/**
+	 * Computes the part's contribution to the projections of its vectors and of the masks that the keys expand
+	 * to. Consumes the vectors.
+	 */
 	| (Part & {
 			readonly kind: "project";
 			readonly rows: Rows;

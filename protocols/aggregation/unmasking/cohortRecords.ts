@@ -42,8 +42,8 @@ export class CohortRecords {
 	#round = 0;
 
 	/**
-	 * @param sharing what this node knows of the session
-	 * @param metas what it knows of the signed inputs in the sum
+	 * @param sharing this node's view of the session
+	 * @param metas the signed inputs in the sum that this node knows
 	 */
 	constructor(context: Context, proposal: Proposal, sharing: Sharing, metas: readonly InputMeta[]) {
 		this.#context = context;
@@ -110,7 +110,10 @@ export class CohortRecords {
 		);
 	}
 
-	/** Asks each missing member for its own parts and, from the second time on, its next neighbours. */
+	/**
+	 * Asks each missing member for its records. From the second attempt on, also asks the member's next
+	 * neighbors.
+	 */
 	prompt(out: Outbox): void {
 		const { graph } = this.#context;
 		const wanted = new Map<PeerId, PeerId[]>();

@@ -38,7 +38,7 @@ export function convicts(
 	const opened = (listed === undefined ? survivorsOf : droppedOf)(graph, proposal);
 	if (!opened.includes(dealer) || !equalBytes(bundle.sid, sid) || !isAuthentic(bundle)) return false;
 	const holders = graph.holdersOf(dealer).length;
-	// Of a sharing among fewer than all, any threshold above the true one proves as much.
+	// If a sharing covers only some members, any threshold above the true one proves the same.
 	const threshold = bundle.response.length / 16;
 	const context = sharingContext(sid, dealer);
 	const indices = new Set(parts.map(({ index }) => index));

@@ -38,7 +38,7 @@ const peer = z.string().min(40).max(64);
 const path = bytesUpTo(MAX_PROOF_BYTES);
 /** One bit for each of those who may contribute (memberSet.ts). */
 const members = bytesUpTo(MAX_COHORT / 8);
-/** A member's neighbourhood, itself included. */
+/** One entry per member of a neighborhood, including the member itself. */
 const perNeighbour = <T extends z.ZodType>(of: T) => z.array(of).max(MAX_NEIGHBOURS + 1);
 /** A subset proof in a Merkle tree over the cohort (crypto/primitives/merkleSubset.ts). */
 const proof = z.array(hash).max(MAX_COHORT);
@@ -194,14 +194,14 @@ function messageSchema(computations: PublicComputations) {
 			header: rosterHeader,
 			members,
 			root: hash,
-			/** Of the receiver's neighbourhood. */
+			/** The adverts of the receiver's neighborhood. */
 			adverts: perNeighbour(carriedAdvert),
 			proof,
 		}),
 		z.strictObject({
 			kind: z.literal("bundle"),
 			bundle: carriedBundle,
-			/** What each holder gets, in the graph's order; zeros for one that is not in the roster. */
+			/** One entry per holder, in graph order. The entry is all zeros for a holder outside the roster. */
 			leaves: bytesUpTo(SHARE_LEAF_BYTES * MAX_HOLDERS),
 			sealed: bytesUpTo(SEALED_SHARE_BYTES * MAX_HOLDERS),
 		}),
@@ -295,13 +295,13 @@ function messageSchema(computations: PublicComputations) {
 		z.strictObject({ kind: z.literal("edgeReply"), sid: hash, edges: edgeSeeds }),
 		/** A dropped member's own seeds towards the survivors, where too few are left that hold shares of its mask key. */
 		z.strictObject({ kind: z.literal("ownEdges"), sid: hash, edges: edgeSeeds }),
-		/** Asks for adverts, sharings and signed inputs of members in the receiver's neighbourhood. */
+		/** Requests the adverts, sharings and signed inputs of members in the receiver's neighborhood. */
 		z.strictObject({ kind: z.literal("recordsRequest"), targets: perNeighbour(peer) }),
 		z.strictObject({
 			kind: z.literal("records"),
 			adverts: perNeighbour(carriedAdvert),
 			bundles: perNeighbour(carriedBundle),
-			/** Of the survivors among them. */
+			/** The input metadata of the survivors among them. */
 			metas: perNeighbour(carriedMeta),
 		}),
 		/** Asks for the outcome of the decided sum, if the receiver knows it. */

@@ -89,8 +89,8 @@ export interface ChannelKeys {
 }
 
 /**
- * With each of the others, in their order. One derivation serves both directions.
- * @param sharedSecrets of their channel keys ({@link agree})
+ * Derives the channel keys for each of `others`, in order. One derivation serves both directions.
+ * @param sharedSecrets the secrets agreed from their channel keys ({@link agree})
  */
 export function channelKeys(
 	sid: Uint8Array,

@@ -7,7 +7,7 @@ interface Claim {
 	readonly index: number;
 	readonly leafHash: Uint8Array;
 	readonly messages: number;
-	/** Count of the receiver's questions by which a checkpoint has to cover it. */
+	/** The receiver's request count by which a checkpoint must cover the claim. */
 	readonly due: number;
 }
 
@@ -29,9 +29,9 @@ export class Claims {
 	}
 
 	/**
-	 * Asks for the oldest entries that the head covers, as many as one answer proves. The others stay open: a sender
-	 * could hide a false entry from a sample among many true ones.
-	 * @param head of the sender's log, the last that this node has cosigned
+	 * Requests proofs of the oldest entries that the head covers, as many as fit in one answer. The other
+	 * claims stay open, because sampling would let a sender hide a false entry among many true ones.
+	 * @param head the latest head of the sender's log that this node has cosigned
 	 */
 	ask(head: TreeHead | undefined): Question["prove"] {
 		const size = head?.size ?? 0;

@@ -25,7 +25,7 @@ const hash = z.string().length((HASH_BYTES * 4) / 3);
 const cursorSchema = z.strictObject({ session: z.string().max(2 * NONCE_BYTES), next: count });
 
 const statementSchema = z.strictObject({
-	/** Of the sender's `messages.sent` entry, whose digest the rest opens. */
+	/** The leaf of the sender's `messages.sent` entry. The other fields open its digest. */
 	leaf: bytesUpTo(1024),
 	salt: bytes(NONCE_BYTES),
 	/** The receiver has acknowledged them. */
@@ -35,7 +35,7 @@ const statementSchema = z.strictObject({
 });
 
 export const questionSchema = z.strictObject({
-	/** Of the last answer that the receiver got. */
+	/** The cursor of the last answer that the receiver got. */
 	cursor: cursorSchema.optional(),
 	/** Entries to be proven in the sender's tree of this size. */
 	prove: z.strictObject({ size: count, indices: z.array(count).max(MAX_PROOFS) }),

@@ -26,14 +26,17 @@ export type Finding = NewEntry<"messages.received" | "messages.unconfirmed" | "m
 export const PATIENCE_QUESTIONS = 20;
 const MAX_REMEMBERED = 2 * MAX_HASHES;
 
-/** One question at a time: each is followed by {@link answered} or {@link unanswered}. */
+/**
+ * The receiving side of reconciliation. Only one request is open at a time, and {@link answered} or
+ * {@link unanswered} must follow each.
+ */
 export class Receiver {
 	readonly #self: PeerId;
 	readonly #peer: PeerId;
 	readonly #claims = new Claims();
 	/** Hashes that are not compared yet, in the order of arrival. */
 	#arrived: string[] = [];
-	/** How many of them were here before the question left. */
+	/** The number of those that arrived before the request was sent. */
 	#early = 0;
 	/** Messages that there was no room to remember. */
 	#forgotten = 0;
@@ -115,7 +118,7 @@ export class Receiver {
 		const here = new Tally();
 		for (const hash of this.#arrived) here.add(hash);
 		const found = (hashes: readonly string[]) => hashes.filter((hash) => here.take(hash)).length;
-		// All delivered ones first: a repetition that was lost must not take the place of one that arrived.
+		// Match delivered messages first, so that a lost retransmission does not displace a copy that arrived.
 		const opened = statements.flatMap((statement) => {
 			const entry = this.#entryOf(statement);
 			return entry === undefined ? [] : [{ ...statement, entry, acknowledged: found(statement.delivered) }];

@@ -46,14 +46,17 @@ export class Sender {
 		this.#open.set(job, batch);
 	}
 
-	/** What is to be entered in the log now. */
+	/** Closes the open batches and returns them for logging. */
 	close(): Batch[] {
 		const batches = [...this.#open.values()];
 		this.#open.clear();
 		return batches;
 	}
 
-	/** The batch's entry is durable. What one answer has no room for is dropped, and the receiver sees the gap. */
+	/**
+	 * Call once the batch's entry is durable. Statements that do not fit in one answer are dropped, and the
+	 * receiver sees the gap.
+	 */
 	entered({ salt, delivered, uncertain }: Batch, leaf: Uint8Array): void {
 		this.#kept.push({ leaf, salt, delivered, uncertain });
 		this.#next += 1;

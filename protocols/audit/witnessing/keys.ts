@@ -66,7 +66,10 @@ export function areSameKeys(a: MemberKeys, b: MemberKeys): boolean {
 	return a.log === b.log && a.witness === b.witness;
 }
 
-/** A log is named after its node, not its federation: it begins before the node joins one, and goes on after. */
+/**
+ * Returns a log's origin. A log is named after its node, because it starts before the node joins a federation
+ * and continues after the node leaves.
+ */
 function originOf(member: PeerId): string {
 	return `althing/log/${member}`;
 }

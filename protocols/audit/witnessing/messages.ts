@@ -10,7 +10,7 @@ const MAX_PROOF_HASHES = 63;
 const MAX_MESSAGE_BYTES = 64 * 1024;
 const MAX_RECORD_BYTES = 2 * 1024 * 1024;
 
-/** What a checkpoint's 15 digits hold. */
+/** A tree size that fits in a checkpoint's 15 digits. */
 const size = z.int().min(1).lt(1e15);
 /** Public keys, each written as a peer id, and the signatures that bind them (keys.ts). */
 const memberKeys = z.strictObject({
@@ -36,7 +36,7 @@ export const witnessMessageSchema = z.discriminatedUnion("kind", [
 	/** Witness to log: show that these lead to your latest. */
 	z.strictObject({ kind: z.literal("challenge"), heads }),
 	z.strictObject({ kind: z.literal("cosign"), size, cosignature }),
-	/** Witness to witness: what other logs have shown me. */
+	/** Sent between witnesses: the heads that the sender has seen of other logs. */
 	z.strictObject({ kind: z.literal("relay"), heads }),
 ]);
 

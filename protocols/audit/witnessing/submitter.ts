@@ -13,7 +13,10 @@ import { blame, type Step, type WitnessingState } from "./state.ts";
 export class Submitter {
 	readonly #state: WitnessingState;
 	#required = 0;
-	/** Of the latest head. They do not outlast a restart: asking again is how a node learns that it was rolled back. */
+	/**
+	 * The cosignatures of the latest head. They are deliberately lost on restart: requesting them again is how
+	 * a node detects that it was rolled back.
+	 */
 	readonly #cosignatures = new Map<PeerId, Cosignature>();
 	/** The heads that each witness last cosigned or asked about. */
 	readonly #knownTo = new Map<PeerId, readonly SignedHead[]>();
@@ -91,7 +94,7 @@ export class Submitter {
 			blame(step, witness, "A cosignature");
 			return;
 		}
-		// An answer that is being worked out is to a later question than this cosignature's.
+		// A proof in progress answers a later request than this cosignature does.
 		if (!this.#proving.has(witness)) this.#knownTo.set(witness, [head]);
 		if (this.hasCosigned(witness)) return;
 		this.#cosignatures.set(witness, cosignature);

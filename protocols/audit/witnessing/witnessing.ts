@@ -55,7 +55,7 @@ export class Witnessing
 		return { setTimer: [ROUND] };
 	}
 
-	/** @param head of entries that are durable */
+	/** @param head a tree head that covers only durable entries */
 	checkpoint(head: TreeHead): WitnessEffects {
 		return stepped((step) => {
 			this.#submitter.sign(step, head);

@@ -64,7 +64,7 @@ export function corruptionAt(rules: Charter["rules"], members: number): number {
 	return Math.floor(rules.assumedCorruptFraction * members + 1e-9);
 }
 
-/** All members, with the charter's corruption bound: who certifies. */
+/** Returns the electorate that certifies decisions: all members, with the charter's corruption bound. */
 export function electorateOf(charter: Charter): Electorate {
 	return { members: charter.members.map(({ peer }) => peer), corruption: corruptionOf(charter) };
 }

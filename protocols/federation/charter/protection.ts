@@ -3,7 +3,10 @@ import { quorum } from "../../decision/index.ts";
 import { type Charter, corruptionAt, electorateOf } from "./charter.ts";
 import { MAX_MEMBERS } from "./rules.ts";
 
-/** One sentence: what the federation is protected against, and how to withstand one more corrupt member. */
+/**
+ * Returns a sentence that states what the federation is protected against and how to tolerate one more
+ * corrupt member.
+ */
 export function protectionOf(charter: Charter): string {
 	return `${guaranteeOf(charter)}; ${remedyOf(charter)}.`;
 }

@@ -57,7 +57,7 @@ export class Patience {
 		return this.#linkedMs >= patienceMs * factor || absentMs >= ABSENCE_MS * factor;
 	}
 
-	/** There is nothing to decide any more: what comes up later begins afresh. */
+	/** Resets the state when nothing is left to decide, so that the next request starts afresh. */
 	sleep(): void {
 		if (this.#lookedMs === undefined) return;
 		this.#lookedMs = undefined;

@@ -85,7 +85,7 @@ export class MpcRounds
 	readonly #decisions = new Map<number, Kept[]>();
 	/** The time at which this party began to wait for another. */
 	#waitingSinceMs: number | undefined;
-	/** By party: when its latest message came. */
+	/** The arrival time of each party's latest message. */
 	readonly #heardAtMs = new Map<PeerId, number>();
 	/** Messages are ignored before the start. Their senders repeat them on request. */
 	#isUnderWay = false;

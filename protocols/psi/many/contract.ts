@@ -41,7 +41,7 @@ export interface Queried extends ListLength {
 }
 
 export type ManyTask =
-	/** Hash all own keys. */
+	/** Hash all of this party's keys. */
 	| { readonly kind: "hash" }
 	| { readonly kind: "compute"; readonly work: KeyWork; readonly queried?: Queried | undefined }
 	/** Stores the intersection. */

@@ -39,7 +39,7 @@ interface Session {
 	readonly begin: MessageOf<"begin">;
 	readonly shared: readonly Uint8Array[];
 	readonly blind: Blind;
-	/** By chunk: own keys, blinded. */
+	/** This party's blinded keys, by chunk. */
 	readonly blinded: Map<number, Uint8Array>;
 	/** The spokes that have not been queried yet. */
 	readonly waiting: PeerId[];
@@ -61,7 +61,7 @@ export class Hub extends Side {
 	protected readonly peers: readonly PeerId[];
 	readonly #cards = new Map<PeerId, Card>();
 	readonly #threshold: Threshold | undefined;
-	/** For each session so far: the place of the party whose restart caused it. */
+	/** For each session so far, the index of the party whose restart caused it. */
 	readonly #sessions: (number | undefined)[];
 	#session: Session | undefined;
 	#common: Uint8Array | undefined;

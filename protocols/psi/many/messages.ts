@@ -27,7 +27,10 @@ const session = hashBytes;
 
 const sideMessageSchema = z.discriminatedUnion("kind", [
 	// To the hub.
-	/** `plan`: what the sender would compare, and with whom. `session`: the one that it is in. */
+	/**
+	 * `plan` identifies what the sender would compare, and with whom. `session` is the sender's current
+	 * session.
+	 */
 	z.strictObject({
 		kind: z.literal("hello"),
 		plan: hashBytes,
@@ -46,7 +49,7 @@ const sideMessageSchema = z.discriminatedUnion("kind", [
 	// From the hub.
 	/** The indices of the missing parties. */
 	z.strictObject({ kind: z.literal("gathering"), missing: z.array(z.int().min(0)).max(MAX_COMPARED) }),
-	/** `attempt`: counts the job's sessions from 1. `cards`: by place. */
+	/** `attempt` counts the job's sessions from 1. `cards` is ordered by party index. */
 	z.strictObject({
 		kind: z.literal("begin"),
 		attempt: z.int().min(1).max(MAX_EXCHANGES),
@@ -54,7 +57,7 @@ const sideMessageSchema = z.discriminatedUnion("kind", [
 	}),
 	z.strictObject({ kind: z.literal("ask"), session, chunk, content }),
 	z.strictObject({ kind: z.literal("want_table"), session, chunk }),
-	/** `sealed`: by place, what each other one has drawn for the recipient. */
+	/** `sealed` holds the encrypted keys that each other party drew for the recipient, by party index. */
 	z.strictObject({ kind: z.literal("dealt"), session, sealed: sealedKeys }),
 	/** The intersection, for recipients. */
 	z.strictObject({ kind: z.literal("common"), chunk, chunks, content }),

@@ -23,7 +23,7 @@ function signedPart(plan: Uint8Array, { nonce, publicKey }: Omit<Card, "signatur
 	return hashFields("althing/psi-card/1", plan, nonce, publicKey);
 }
 
-/** @param cards by place */
+/** @param cards the parties' cards, by party index */
 export function sessionOf(plan: Uint8Array, attempt: number, cards: readonly Card[]): Uint8Array {
 	return hashFields("althing/psi-session/2", plan, attempt, ...cards.map(({ signature }) => signature));
 }

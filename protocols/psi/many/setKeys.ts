@@ -18,16 +18,19 @@ export function thresholdOf(parties: number, atLeast: number | undefined): Thres
 	return atLeast === undefined ? undefined : { holders: parties - 1, fewest: atLeast - 1 };
 }
 
-/** What a party draws in one session. @property shared secrets with each other party, the own one left out */
+/**
+ * A party's inputs for drawing set keys in one session.
+ * @property shared the secrets shared with each other party, without an entry for this party
+ */
 export interface Dealer {
 	readonly place: number;
 	readonly threshold: Threshold;
 	readonly shared: readonly Uint8Array[];
-	/** 32 random bytes that nobody else knows. */
+	/** 32 secret random bytes. */
 	readonly seed: Uint8Array;
 }
 
-/** @returns by place, what each other party gets; nothing for the hub and the dealer */
+/** @returns the encrypted keys for each other party, by party index. The hub and the dealer get none. */
 export function sealedKeys({ place, threshold, shared, seed }: Dealer): Uint8Array[] {
 	const drawn = setsWithKeys(threshold).filter(([first]) => first === place);
 	return Array.from({ length: threshold.holders + 1 }, (_, other) => {
@@ -38,9 +41,9 @@ export function sealedKeys({ place, threshold, shared, seed }: Dealer): Uint8Arr
 }
 
 /**
- * The keys of all sets that this party is in.
- * @param sealed by place, what each other party has drawn for this one
- * @throws AlthingError `psi.bad_keys` for what is not as its dealer sealed it
+ * Returns the keys of all sets that this party belongs to.
+ * @param sealed the encrypted keys that each other party drew for this one, by party index
+ * @throws AlthingError `psi.bad_keys` if a ciphertext is not what its dealer encrypted
  */
 export function openedKeys(dealer: Dealer, sealed: readonly Uint8Array[]): HeldKeys {
 	const { place, threshold, shared, seed } = dealer;

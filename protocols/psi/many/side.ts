@@ -27,7 +27,7 @@ import { encodeWriteAhead, type Standing, standingIn } from "./writeAhead.ts";
 const TICK_MS = 1000;
 /** Tasks that this node may lose, say for memory, before it gives up. */
 const MAX_OWN_FAILURES = 3;
-/** Endings whose reasons are sent to the others although nobody is blamed. */
+/** The error codes whose reasons are sent to the other parties although no party is blamed. */
 const PUBLIC_CODES: ReadonlySet<string> = new Set([
 	"psi.too_few_common",
 	"psi.too_many_questions",
@@ -46,11 +46,11 @@ export abstract class Side
 {
 	protected readonly options: ManyOptions;
 	protected readonly standing: Standing;
-	/** Of own keys; unknown before they are hashed. */
+	/** The hashes of this party's keys, once they are computed. */
 	protected hashes: Uint8Array | undefined;
 	#learned: Learned | undefined;
 	#isDone: boolean;
-	/** Counts sessions: what is left of earlier ones is dropped. */
+	/** Counts sessions, so that leftover work from earlier ones can be dropped. */
 	#serial = 0;
 	readonly #tasks = new Map<string, UnderWay>();
 	#ownFailures = 0;
@@ -188,7 +188,7 @@ export abstract class Side
 		return recipients.includes(peer) ? maximumKeysQueried : maximumKeys;
 	}
 
-	/** Goes on once own keys are hashed. */
+	/** Calls `then` once this party's keys are hashed. */
 	protected withHashes(out: Collector, then: (out: Collector) => void): void {
 		if (this.hashes !== undefined) {
 			then(out);
@@ -207,7 +207,7 @@ export abstract class Side
 		if (!isHashing) out.work("hash", { kind: "hash" });
 	}
 
-	/** Hashes of a chunk of own keys. */
+	/** Returns the hashes of one chunk of this party's keys. */
 	protected chunk(chunk: number): Uint8Array {
 		const hashes = this.hashes as Uint8Array;
 		return hashes.slice(chunk * CHUNK_KEYS * HASH_BYTES, (chunk + 1) * CHUNK_KEYS * HASH_BYTES);

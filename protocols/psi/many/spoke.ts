@@ -32,9 +32,9 @@ interface Session {
 	readonly dealer: Dealer | undefined;
 	/** This party's OPRF key. */
 	readonly secret: Uint8Array;
-	/** By chunk: hashes of what the hub asked. */
+	/** The hashes of the hub's queries, by chunk. */
 	readonly questions: Map<number, Uint8Array>;
-	/** Of own keys. */
+	/** The values of this party's keys. */
 	values: Uint8Array | undefined;
 	table: Uint8Array | undefined;
 	/** Pieces that the hub wants, while there is no table. */
@@ -141,8 +141,8 @@ export class Spoke extends Side {
 			this.#deal(out);
 			return;
 		}
-		// A session that is entered twice has the same shares in two tables. The hub would find equal values for exactly
-		// the keys that this party holds, whoever else does.
+		// Entering a session twice would put the same shares in two tables. The hub would find equal values for
+		// exactly the keys that this party holds, regardless of who else holds them.
 		if (attempt < (this.#session?.attempt ?? 0)) return;
 		if (attempt === this.#session?.attempt) {
 			const reason = `${hub} began two different sessions under one number`;
@@ -181,14 +181,14 @@ export class Spoke extends Side {
 		try {
 			session.shared = openedKeys(session.dealer, sealed);
 		} catch (error) {
-			// Nobody is blamed: the dealer and the hub that forwards its keys cannot be told apart.
+			// No party is blamed: the fault may be the dealer's or that of the hub, which forwards its keys.
 			this.giveUp(out, error as Error);
 			return;
 		}
 		this.#encode(out, session);
 	}
 
-	/** Own keys chunk by chunk, and then the table. */
+	/** Evaluates this party's keys chunk by chunk, then builds the table. */
 	#evaluate(out: Collector, values: Pieces): void {
 		const session = this.#session as Session;
 		const { secret } = session;
@@ -246,7 +246,8 @@ export class Spoke extends Side {
 	#countQuestion(out: Collector, hub: PeerId, { attempt }: Session): boolean {
 		if (this.#answered >= MAX_EXCHANGES) {
 			const reason = `${hub} has already queried ${MAX_EXCHANGES} times in this job; propose a new one`;
-			// An honest hub ends the comparison before this, whoever restarts, if it has counted every session.
+			// An honest hub that has counted every session ends the comparison before this point, whichever party
+			// restarts.
 			const culprit = this.standing.hasUnnumberedAnswers ? undefined : hub;
 			this.giveUp(out, new AlthingError("psi.too_many_questions", reason), culprit);
 			return false;

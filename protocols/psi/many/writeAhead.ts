@@ -8,7 +8,10 @@ import { type Learned, learnedSchema } from "../writeAhead.ts";
 const writeAheadSchema = z.discriminatedUnion("kind", [
 	/** One more session in which the hub is answered. `attempt`: its number; absent before sessions were numbered. */
 	z.strictObject({ kind: z.literal("answered"), attempt: z.int().min(1).optional() }),
-	/** At the hub: a session begins. `restarted`: place of the party whose restart caused it; absent for the first. */
+	/**
+	 * At the hub, a session began. `restarted` is the index of the party whose restart caused it, and is absent
+	 * for the first session.
+	 */
 	z.strictObject({ kind: z.literal("began"), restarted: z.int().min(0).optional() }),
 	/** At the hub: the intersection, stored under this hash, so that every recipient gets the same one. */
 	z.strictObject({ kind: z.literal("found"), common: hashBytes }),
@@ -29,7 +32,7 @@ export interface Standing {
 	readonly answered: number;
 	/** Whether some of these had no number, so that the hub has not counted them. */
 	readonly hasUnnumberedAnswers: boolean;
-	/** At the hub, for each session so far: the place of the party whose restart caused it, if any. */
+	/** At the hub, for each session so far, the index of the party whose restart caused it, if any. */
 	readonly sessions: readonly (number | undefined)[];
 	/** Hash of the common keys, at the hub. */
 	readonly common: Uint8Array | undefined;

@@ -10,7 +10,7 @@ import type { MessageOf } from "./messages.ts";
 export const KEPT_PARTS = 32;
 
 export class EarlyShares {
-	/** By holder, then by the value's id in hex. */
+	/** Shares keyed by holder, then by the value's id in hex. */
 	readonly #parts = new Map<PeerId, Map<string, MessageOf<"answer">>>();
 
 	keep(holder: PeerId, part: MessageOf<"answer">): void {

@@ -24,7 +24,7 @@ export interface XmlVisitor {
 export class Archive {
 	readonly path: string;
 	readonly #zip: ZipFile;
-	/** By name in lower case: part names ignore case (ECMA-376, part 2). */
+	/** The entries, keyed by lowercase name because part names are case-insensitive (ECMA-376, part 2). */
 	readonly #entries = new Map<string, Entry>();
 
 	private constructor(path: string, zip: ZipFile) {

@@ -14,7 +14,7 @@ export interface Workbook {
 	/** The part of each worksheet, by name, in the order of the tabs. */
 	readonly sheets: ReadonlyMap<string, string>;
 	readonly strings: readonly string[];
-	/** By style index. */
+	/** The number formatter for each style index. */
 	readonly numberWriters: readonly NumberWriter[];
 	/** The program that wrote it left the formulas for Excel to calculate. */
 	readonly isUncalculated: boolean;

@@ -11,7 +11,7 @@ import { type LegacyNotation, legacyDayIn, legacyNumberIn } from "../../files/le
 import { type NumberCode, numberCodeOf } from "./numberColumn.ts";
 
 export interface ColumnCodes {
-	/** @param name of the column in the source */
+	/** @param name the column's name in the source */
 	ofTexts(name: string, column: ReadColumn): CellCode;
 	/** @param type the engine's type of a column that holds numbers */
 	ofNumbers(name: string, column: ReadColumn, type: string): NumberCode;

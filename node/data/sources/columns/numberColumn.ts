@@ -17,9 +17,9 @@ export class NumberColumn {
 	}
 
 	/**
-	 * Copies a chunk's numbers for {@link decode}. Decoding allocates, and an engine chunk that is still held then outlives
-	 * the minor garbage collections: a pass would gain a megabyte with each.
-	 * @param vector of doubles, none of them NULL; valid as long as its chunk
+	 * Copies a chunk's numbers for {@link decode}. Decoding allocates, so an engine chunk still held during
+	 * decoding would survive minor garbage collections and cost a pass about a megabyte each.
+	 * @param vector a vector of doubles without NULLs, valid for the lifetime of its chunk
 	 */
 	hold(vector: Vector, rows: number): void {
 		if (this.#held.length < rows) this.#held = new Float64Array(rows);

@@ -30,7 +30,7 @@ export class TextColumn {
 	}
 
 	/**
-	 * @param vector of texts, none of them NULL; valid as long as its chunk
+	 * @param vector a text vector without NULLs, valid for the lifetime of its chunk
 	 * @param into one array for each code
 	 */
 	copy(vector: Vector, rows: number, into: readonly Floats[]): void {

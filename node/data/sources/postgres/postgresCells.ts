@@ -12,7 +12,7 @@ export type Cell = string | null;
 
 export interface PostgresColumn {
 	readonly name: string;
-	/** As `format_type` names it. */
+	/** The type name that `format_type` returns. */
 	readonly type: string;
 	readonly holds: "texts" | "numbers" | "dates";
 	readonly isZoned: boolean;

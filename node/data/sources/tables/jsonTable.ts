@@ -14,7 +14,8 @@ const ALL_KEYS =
 	"maximum_depth = 1, sample_size = -1, map_inference_threshold = -1, field_appearance_threshold = 0";
 
 /**
- * @param records as counted without the engine; undefined for a file that an earlier release registered
+ * @param records the record count obtained without the engine, or undefined for a file that an earlier
+ *   release registered
  * @throws AlthingError `data.malformed`
  */
 export async function jsonTable(

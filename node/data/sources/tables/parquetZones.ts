@@ -48,7 +48,10 @@ async function int96Columns({ connection }: LockedEngine, location: string): Pro
 	return new Set((await connection.runAndReadAll(query)).getRows().flat());
 }
 
-/** By column name; empty for a column without one. Metadata that cannot be parsed names no zone. */
+/**
+ * Returns each column's time zone by column name, empty for a column without one. Unparsable metadata yields
+ * no zones.
+ */
 async function zonesOf(engine: LockedEngine, location: string): Promise<Map<unknown, string>> {
 	const query = `SELECT decode(key), decode(value) FROM parquet_kv_metadata(${sqlText(location)}) WHERE key IN ('ARROW:schema', 'pandas')`;
 	const metadata = new Map((await engine.connection.runAndReadAll(query)).getRows() as [string, string][]);

@@ -48,7 +48,10 @@ export class EventWatch {
 		this.#positions = parts.store.collection("alert-positions", positionSchema);
 	}
 
-	/** One call at a time. @param nameOf of the job or member that a cause is about */
+	/**
+	 * Must not be called concurrently.
+	 * @param nameOf returns the name of the job or member that a cause concerns
+	 */
 	async catchUp(nameOf: (cause: Cause) => Promise<string | undefined>): Promise<void> {
 		this.#position ??= await this.#storedPosition();
 		const position = this.#position;

@@ -30,7 +30,10 @@ export class Poll {
 		this.#earliestMs = performance.now() + options.busyMs;
 	}
 
-	/** Reads if that is due. Never rejects. @param isAsked somebody waits for what is the case now */
+	/**
+	 * Takes a reading if one is due. Never rejects.
+	 * @param isAsked whether a caller is waiting for the current state
+	 */
 	async run(isAsked: boolean): Promise<void> {
 		if (isAsked) await this.#reading;
 		const nowMs = performance.now();

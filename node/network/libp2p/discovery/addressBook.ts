@@ -42,7 +42,7 @@ export async function openAddressBook(dataDirectory: string, log: NetworkLog): P
 async function open(path: string): Promise<LevelDatastore> {
 	await mkdir(path, { recursive: true, mode: 0o700 });
 	const database = new Level<string, Uint8Array>(path, { keyEncoding: "utf8", valueEncoding: "view" });
-	// As the datastore would, which keeps the reason of a failure to itself.
+	// Open the database here, because the datastore would hide the cause of a failure.
 	await database.open({ compression: false });
 	return new LevelDatastore(database);
 }

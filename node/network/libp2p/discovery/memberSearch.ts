@@ -10,7 +10,7 @@ const FIRST_PAUSE_MS = 2_000;
 
 export interface MemberSearchOptions {
 	readonly discovery: Pick<Discovery, "fill" | "provide">;
-	/** Finds the federation's nodes, and has their addresses dialled. */
+	/** Finds the federation's nodes and dials their addresses. */
 	readonly discover: () => Promise<unknown>;
 	readonly isMember: () => boolean;
 	/** Whether there is a member without a connection, or none is known. */

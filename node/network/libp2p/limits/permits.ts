@@ -1,3 +1,5 @@
+/** Limits concurrent work in total, per key and by size. */
+
 /** A permit; `release` may be called more than once. */
 export interface Permit {
 	release(): void;

@@ -25,9 +25,9 @@ export class TrafficMeter {
 	}
 
 	/**
-	 * Wraps `dispatchEvent` and `send` rather than adding a `message` listener: the stream
-	 * hands buffered data to whoever listens first, so that a listener of ours added before
-	 * the muxer's would swallow its first frames (@libp2p/prometheus-metrics does likewise).
+	 * Counts a connection's traffic by wrapping `dispatchEvent` and `send`, as @libp2p/prometheus-metrics does.
+	 * A `message` listener would not work: the stream hands buffered data to its first listener, so one added
+	 * before the muxer's would swallow the first frames.
 	 */
 	track(peer: PeerId, connection: MultiaddrConnection): void {
 		const traffic = this.#peers.get(peer) ?? { bytesIn: 0, bytesOut: 0, lastSeenMs: undefined };

@@ -18,7 +18,7 @@ export interface Hello extends SpokenVersion {
 // Must be readable in every version, so that a mismatch can be explained.
 const versionSchema = z.object({
 	protocolVersion: z.number().int().nonnegative(),
-	// Shown to people as it is.
+	// Displayed verbatim, so restricted to printable ASCII.
 	softwareVersion: z.string().regex(/^[\x20-\x7e]{1,64}$/),
 });
 

@@ -8,12 +8,12 @@ export const SLICE_BYTES = 4 * 1024 * 1024;
 const STALL_MS = 30_000;
 
 /**
- * Resolves when the stream's write buffer has gone out far enough to take the next slice.
+ * Resolves when the stream's write buffer has drained enough to accept the next slice.
  *
- * `stream.onDrain()` is not used: @libp2p/utils 7.4.6 resolves its promise once and never
- * replaces it, so that every wait after the first returns at once and the buffer grows
- * without bound (49.5 MB of 50 measured). We wait for the `drain` and `idle` events and
- * look at the buffer, since a drain may leave a rest of an earlier slice behind.
+ * `stream.onDrain()` is unusable: @libp2p/utils 7.4.6 resolves its promise once and never replaces it, so
+ * every later wait returns immediately and the buffer grows without bound. This function waits for the
+ * `drain` and `idle` events and then checks the buffer, because a drain may leave part of an earlier slice
+ * behind.
  */
 function waitDrain(stream: Stream, signal?: AbortSignal): Promise<void> {
 	return new Promise((resolve, reject) => {
