@@ -7,7 +7,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
-import type { Figures } from "../../../src/learning/measures/figures.ts";
+import type { Figures } from "../../../src/learning/measures/testMetrics.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import type { SiteQuestion } from "../../../src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";

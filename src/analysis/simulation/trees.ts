@@ -13,9 +13,9 @@ import { tableOf } from "../../techniques/trees/job/table.ts";
 import type { ResolvedTreeJob } from "../../techniques/trees/job/treeJob.ts";
 import type { TreeModel } from "../../techniques/trees/model/treeModel.ts";
 import { initialTreeState } from "../../techniques/trees/rounds/schedule.ts";
+import { TreeSite } from "../../techniques/trees/rounds/treeParticipant.ts";
 import { planTrees } from "../../techniques/trees/rounds/treePlan.ts";
 import { applySum, Contributor } from "../../techniques/trees/rounds/treeRound.ts";
-import { TreeSite } from "../../techniques/trees/rounds/treeSite.ts";
 import { decodeTreeState, encodeTreeState, modelIn } from "../../techniques/trees/state/treeState.ts";
 
 /**

@@ -1,8 +1,9 @@
 /** Exact evaluation metrics, with scikit-learn's definitions. */
-import { classMeasuresOf, type Measures } from "./figures.ts";
+
 import { type Predictions, requirePredictions } from "./predictions.ts";
 import { exactAuc } from "./ranking.ts";
 import { Tally } from "./tally.ts";
+import { classMeasuresOf, type Measures } from "./testMetrics.ts";
 
 /** @throws AlthingError `analysis.bad_predictions` */
 export function measure(predictions: Predictions): Measures {

@@ -30,8 +30,8 @@ import { levelCharged, requireNegligibleSlack, totalCharges, trainingCharges } f
 import { trainingFootprint } from "./plan/footprint.ts";
 import { networkModel, roundPasses } from "./plan/opaque.ts";
 import { commonParameterCount, modelOf, noiseLevelOf, planHash, planTraining } from "./plan/plan.ts";
+import { requireScreeningRoom } from "./plan/projectionRoom.ts";
 import { fitsPublicBatch } from "./plan/recordReach.ts";
-import { requireScreeningRoom } from "./plan/screeningRoom.ts";
 import type { SharedPlan, SharedRounds } from "./plan/sharedRounds.ts";
 import type { TrainingPlan } from "./plan/trainingPlan.ts";
 import { bufferOf } from "./release/bufferedRounds.ts";

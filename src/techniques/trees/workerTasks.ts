@@ -6,9 +6,9 @@ import { passedFor } from "../../jobs/passes.ts";
 import type { SumTasks } from "../../jobs/sumRounds.ts";
 import { tableOf } from "./job/table.ts";
 import type { ResolvedTreeJob } from "./job/treeJob.ts";
+import { TreeSite } from "./rounds/treeParticipant.ts";
 import type { TreePlan } from "./rounds/treePlan.ts";
 import { applySum, Contributor } from "./rounds/treeRound.ts";
-import { TreeSite } from "./rounds/treeSite.ts";
 import { decodeTreeState } from "./state/treeState.ts";
 
 type Job = LocalJob<ResolvedTreeJob, TreePlan>;

@@ -9,7 +9,7 @@ import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import { tableOf } from "../../../src/techniques/trees/job/table.ts";
 import { type ResolvedTreeJob, TREE_KINDS } from "../../../src/techniques/trees/job/treeJob.ts";
 import { initialTreeState } from "../../../src/techniques/trees/rounds/schedule.ts";
-import { TreeSite } from "../../../src/techniques/trees/rounds/treeSite.ts";
+import { TreeSite } from "../../../src/techniques/trees/rounds/treeParticipant.ts";
 import { sumOf } from "../../../src/techniques/trees/state/step.ts";
 import { decodeTreeState, encodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
 import { BEACON, treeJob } from "../../src/techniques/trees/training/treeJobs.ts";

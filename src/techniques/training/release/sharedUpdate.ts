@@ -8,7 +8,7 @@ import type { SharedRounds } from "../plan/sharedRounds.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { sharedChoiceOf } from "../robustness/robustnessChoice.ts";
 import { SHARED_RULES } from "../robustness/shares/allRules.ts";
-import { FIGURES } from "../robustness/shares/figures.ts";
+import { FIGURES } from "../robustness/shares/metricSums.ts";
 import type { LocalVectors, Opened, SharedShape } from "../robustness/shares/sharedRule.ts";
 
 /**

@@ -2,14 +2,14 @@ import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import { distance } from "../../../../src/learning/measures/distance.ts";
-import type { Measures } from "../../../../src/learning/measures/figures.ts";
-import { type Figures, figuresOf } from "../../../../src/learning/measures/figures.ts";
 import { measure } from "../../../../src/learning/measures/measures.ts";
 import type { Predictions } from "../../../../src/learning/measures/predictions.ts";
 import { exactAuc } from "../../../../src/learning/measures/ranking.ts";
 import { overSeeds, student95 } from "../../../../src/learning/measures/seeds.ts";
 import { type Estimated, estimated, gap } from "../../../../src/learning/measures/shares.ts";
 import { Tally } from "../../../../src/learning/measures/tally.ts";
+import type { Measures } from "../../../../src/learning/measures/testMetrics.ts";
+import { type Figures, figuresOf } from "../../../../src/learning/measures/testMetrics.ts";
 import { normalQuantile } from "../../../../src/privacy/accounting/gaussianTradeoff.ts";
 
 const reference: {

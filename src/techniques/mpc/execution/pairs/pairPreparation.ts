@@ -16,7 +16,7 @@ import type { Circuit, Register } from "../../circuit.ts";
 import { cutLike, gathered, joined } from "../elements.ts";
 import type { Exchange } from "../openings.ts";
 import { type Draft, type Factors, multiplied, type Preparation } from "../preparation.ts";
-import { BitPlaces } from "./bitPlaces.ts";
+import { BitPlaces } from "./bitIndices.ts";
 import { bitwiseProduct } from "./bitwiseProduct.ts";
 import { type EncryptedExchange, encryptedExchange } from "./encryptedExchange.ts";
 import { encryptedGroups, type RegisterGroup } from "./preparedProducts.ts";

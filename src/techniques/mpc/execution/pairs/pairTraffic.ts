@@ -4,7 +4,7 @@ import { FIELDS } from "../../../../../crypto/mpc/fields/field.ts";
 import { productSizes, SLOTS } from "../../../../../crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit } from "../../circuit.ts";
 import { scheduleOf } from "../schedule.ts";
-import { BitPlaces } from "./bitPlaces.ts";
+import { BitPlaces } from "./bitIndices.ts";
 import { turnsOf } from "./encryptedExchange.ts";
 import { encryptedGroups } from "./preparedProducts.ts";
 import { layoutOf } from "./slotLayout.ts";

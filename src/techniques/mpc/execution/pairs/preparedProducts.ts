@@ -5,7 +5,7 @@
 import { SLOTS } from "../../../../../crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 import { scheduleOf } from "../schedule.ts";
-import { BitPlaces } from "./bitPlaces.ts";
+import { BitPlaces } from "./bitIndices.ts";
 import { costOf, layoutOf, type ProductGroup } from "./slotLayout.ts";
 
 /**

@@ -17,7 +17,7 @@
 import type { Circuit } from "../../../mpc/circuit.ts";
 import { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
 import { checked } from "./checked.ts";
-import { sumFigures } from "./figures.ts";
+import { sumFigures } from "./metricSums.ts";
 import type { Opened, SharedRule, SharedShape } from "./sharedRule.ts";
 import { CODE_BITS, decodeSmallFloat, encodeSmallFloat } from "./smallFloat.ts";
 

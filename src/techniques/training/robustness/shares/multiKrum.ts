@@ -13,7 +13,7 @@ import { Numbers } from "../../../mpc/arithmetic/numbers.ts";
 import { ranks } from "../../../mpc/arithmetic/order.ts";
 import { CircuitBuilder, type Vector } from "../../../mpc/circuitBuilder.ts";
 import { checked } from "./checked.ts";
-import { sumFigures } from "./figures.ts";
+import { sumFigures } from "./metricSums.ts";
 import type { SharedRule, SharedShape } from "./sharedRule.ts";
 
 /** The maximum number of participants whose vectors are compared individually. */

@@ -7,7 +7,7 @@ import { Numbers } from "../../../mpc/arithmetic/numbers.ts";
 import { ranks } from "../../../mpc/arithmetic/order.ts";
 import { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
 import { checked } from "./checked.ts";
-import { sumFigures } from "./figures.ts";
+import { sumFigures } from "./metricSums.ts";
 import type { SharedRule } from "./sharedRule.ts";
 
 /** Of a value, sign included. */

@@ -10,7 +10,7 @@ import {
 	predict,
 	type Tree,
 } from "../../../../../src/techniques/trees/model/treeModel.ts";
-import { TreeSite } from "../../../../../src/techniques/trees/rounds/treeSite.ts";
+import { TreeSite } from "../../../../../src/techniques/trees/rounds/treeParticipant.ts";
 import { sumOf } from "../../../../../src/techniques/trees/state/step.ts";
 import { decodeTreeState } from "../../../../../src/techniques/trees/state/treeState.ts";
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { requireScreeningRoom } from "../../../../../src/techniques/training/plan/screeningRoom.ts";
+import { requireScreeningRoom } from "../../../../../src/techniques/training/plan/projectionRoom.ts";
 import { MIN_PROJECTED_COORDINATES } from "../../../../../src/techniques/training/robustness/leakageBound.ts";
 
 /** A softmax regression of so many features and two classes: 2 (features + 1) parameters. */
