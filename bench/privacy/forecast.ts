@@ -11,7 +11,7 @@ import {
 	scoreOf,
 } from "../../src/analysis/forecast/forecast.ts";
 import { releasedResult, type SizedJob } from "../../src/analysis/forecast/releasedResult.ts";
-import { mostTrainingRecords, shuffledRows } from "../../src/analysis/simulation/partition.ts";
+import { maxTrainingRecords, shuffledRows } from "../../src/analysis/simulation/partition.ts";
 import { simulatedJob } from "../../src/analysis/simulation/simulatedJob.ts";
 import { parseAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { gather } from "../../src/data/dataset.ts";
@@ -69,7 +69,7 @@ async function checked(name: string, { epsilons, runs: [runs = 1], seed: [seed =
 	const order = shuffledRows(all.rows, seed);
 	const half = Math.min(MAX_ROWS, Math.floor(all.rows / 2));
 	const [standIn, own] = [gather(all, order.subarray(0, half)), gather(all, order.subarray(-half))];
-	const earlier: SizedJob = { spec, who: WHO, trainingRecords: mostTrainingRecords(half) };
+	const earlier: SizedJob = { spec, who: WHO, trainingRecords: maxTrainingRecords(half) };
 	const precision = { heldOutRecords: half - earlier.trainingRecords, relativeNoise: 0 };
 	const released = releasedResult(await scoreOf(earlier, own, 98), precision);
 	const ceiling = await scoreOf(atEpsilon(earlier, CEILING_EPSILON), own, 99);

@@ -11,8 +11,8 @@ import type { Participation } from "../../src/jobs/participation.ts";
 import { createTrainer, type Trainer } from "../../src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { HELD_OUT_FRACTION, type LocalData } from "../../src/techniques/training/local/localData.ts";
-import { NEW_SITE } from "../../src/techniques/training/local/localState.ts";
-import { commonModels } from "../../src/techniques/training/local/localSteps.ts";
+import { INITIAL_LOCAL_STATE } from "../../src/techniques/training/local/localState.ts";
+import { globalModels } from "../../src/techniques/training/local/localSteps.ts";
 import { planTraining } from "../../src/techniques/training/plan/plan.ts";
 
 /** Deals a shipped data set to sites at random; `seed` also decides which records each holds out. */
@@ -88,13 +88,13 @@ export async function trainTogether(
 			sites,
 			new Uint8Array(32).fill(seed),
 		);
-		const [common] = commonModels(plan, state) as [Float32Array];
+		const [common] = globalModels(plan, state) as [Float32Array];
 		const ownAccuracies: number[] = [];
 		for (const [site, member] of members.entries()) {
 			const { evaluation } = await member.siteTrainer.finish(
 				spec.training.rounds,
 				state,
-				member.memory.own ?? NEW_SITE,
+				member.memory.own ?? INITIAL_LOCAL_STATE,
 			);
 			ownAccuracies.push(
 				evaluation?.personal.accuracy ?? (await accuracyOf(trainer, common, [sites[site]!])),

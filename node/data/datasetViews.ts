@@ -4,7 +4,7 @@ import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { columnsOf, isLenient } from "../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
-import { placeWarning } from "../../src/data/schema.ts";
+import { columnOrderWarning } from "../../src/data/schema.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { Dataset, DatasetDetail } from "../api/data/datasets.ts";
@@ -51,7 +51,7 @@ export function detailOf(
 	const formats = about.isForOperator ? locationOf(dataset)?.formats : undefined;
 	const stated = about.isForOperator ? dataset.stated : statedForOthers(dataset);
 	// Files with a built-in schema have a known column order.
-	const byPlace = dataset.source === "inline" ? placeWarning(dataset.description) : undefined;
+	const byPlace = dataset.source === "inline" ? columnOrderWarning(dataset.description) : undefined;
 	const warnings = [
 		...(byPlace === undefined ? [] : [byPlace]),
 		...(isForDataScientist

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import {
 	type Influence,
 	measureInfluence,
-	requireBoundedFigures,
+	requireBoundedMetrics,
 	requireSameSums,
 } from "../../src/techniques/training/local/influence.ts";
 import type { Ask } from "../../src/techniques/training/local/trainerMessage.ts";
@@ -91,7 +91,7 @@ export class Trainers implements TrainerService {
 		const ask: Ask = (message) => this.#attachments.of(name).ask(message);
 		const found = await measureInfluence(ask, parameters, numbers, { norm: CHECKED_NORM });
 		await requireSameSums(ask, parameters, numbers);
-		await requireBoundedFigures(ask, parameters, numbers, CHECKED_LOSS_BOUND);
+		await requireBoundedMetrics(ask, parameters, numbers, CHECKED_LOSS_BOUND);
 		return found;
 	}
 

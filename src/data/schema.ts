@@ -113,7 +113,7 @@ export type DatasetSchema = z.infer<typeof datasetSchemaShape>;
  * Returns a warning if the schema matches columns by position, since a file in another order is misread
  * silently.
  */
-export function placeWarning({ name, features }: DatasetSchema): string | undefined {
+export function columnOrderWarning({ name, features }: DatasetSchema): string | undefined {
 	if (!("count" in features)) return undefined;
 	return `Schema "${name}" matches columns by position, so an organization whose file has another column order silently trains on the wrong features. Name the columns instead: features: { scale: ${features.scale}, columns: { NAME: { kind: number, bounds: [0, 100] }, ... } }. \`althing data describe FILE\` generates such a schema.`;
 }

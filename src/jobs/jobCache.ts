@@ -15,7 +15,7 @@ export interface CachedJob {
 }
 
 /** Identifies a job and one of its plans. */
-export interface PlannedSite {
+export interface PlannedJobKey {
 	readonly jobId: string;
 	readonly planHash: string;
 }
@@ -42,7 +42,7 @@ export class JobCache {
 	 * `open` for the same job and plan. A failure to open is not cached.
 	 */
 	async use<Site extends CachedJob, R>(
-		{ jobId, planHash }: PlannedSite,
+		{ jobId, planHash }: PlannedJobKey,
 		open: () => Promise<Site>,
 		work: (site: Site) => Promise<R>,
 	): Promise<R> {

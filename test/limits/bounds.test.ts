@@ -12,7 +12,7 @@ import { groupsSchema as evaluatedGroups } from "../../src/techniques/evaluation
 import { otherCount } from "../../src/techniques/psi/alignment.ts";
 import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
 import { boundsSchema } from "../../src/techniques/queries/spec.ts";
-import { requireReputable, requireScreenable } from "../../src/techniques/training/plan/robustnessPlan.ts";
+import { requireReputable, requireValidatable } from "../../src/techniques/training/plan/robustnessPlan.ts";
 import { planJob } from "../src/catalog/jobPlan.ts";
 import { above } from "./edges.ts";
 
@@ -117,7 +117,7 @@ const EDGES: Record<string, Edge[]> = {
 			128,
 			129,
 			/128 contributors/,
-			(n) => requireScreenable(job("digits-norm-bound") as never, among(n)),
+			(n) => requireValidatable(job("digits-norm-bound") as never, among(n)),
 		],
 		[
 			"a validated buffer",
@@ -125,7 +125,7 @@ const EDGES: Record<string, Edge[]> = {
 			39,
 			/raise it to 40/,
 			(n) =>
-				requireScreenable(
+				requireValidatable(
 					{ robustness: { mode: "norm_bound" }, training: { schedule: "buffered" } } as never,
 					among(n, 32, 8),
 				),

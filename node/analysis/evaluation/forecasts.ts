@@ -6,7 +6,7 @@ import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type SizedJob, verdictOn } from "../../../src/analysis/forecast/releasedResult.ts";
-import { mostTrainingRecords } from "../../../src/analysis/simulation/partition.ts";
+import { maxTrainingRecords } from "../../../src/analysis/simulation/partition.ts";
 import {
 	simulatedJob,
 	statedRecords,
@@ -120,7 +120,7 @@ export class Forecasts implements ForecastService {
 	): SizedJob | undefined {
 		const ofAll = (ofOne: number | undefined) => ofOne && ofOne * who.participants;
 		const trainingRecords =
-			ofAll(records && mostTrainingRecords(records)) ??
+			ofAll(records && maxTrainingRecords(records)) ??
 			statedRecords(spec, who.participants) ??
 			ofAll(this.#parts.datasets.offered(spec.data.set)?.trainingRows);
 		return trainingRecords ? { spec, who, trainingRecords } : undefined;

@@ -7,7 +7,7 @@ import { type ReleasePrecision, releasedResult } from "../../../src/analysis/for
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Estimated } from "../../../src/learning/measures/shares.ts";
-import type { Figures } from "../../../src/learning/measures/testMetrics.ts";
+import type { TestMetrics } from "../../../src/learning/measures/testMetrics.ts";
 import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
@@ -51,7 +51,7 @@ export async function releasesOf(training: JobDetail, jobs: ReleasingJobs): Prom
 		(spec) => spec.data.set === set && traitsOf(spec).evaluates?.models[0]?.job === training.id,
 	);
 	const releases: Release[] = evaluations.flatMap(({ id, answer }) => {
-		const measures = (answer as Figures | undefined)?.measures;
+		const measures = (answer as TestMetrics | undefined)?.measures;
 		const figure = measures?.accuracy ?? measures?.meanAbsoluteError;
 		return figure === undefined ? [] : [{ job: id, ...figure }];
 	});

@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
 import { rulesSchema } from "../../../protocols/federation/index.ts";
 import type { Conditions } from "../../../src/analysis/presentation/report.ts";
-import { mostTrainingRecords, requireDealable } from "../../../src/analysis/simulation/partition.ts";
+import { maxTrainingRecords, requirePartitionable } from "../../../src/analysis/simulation/partition.ts";
 import {
 	type SimulatedJob,
 	simulatedJob,
@@ -78,8 +78,8 @@ export async function readStudy(
 	const intendedRecords =
 		options.records ?? jobs.flatMap(({ job, who }) => statedRecords(job, who.participants) ?? [])[0];
 	const { records, source } = await recordsFor(data, options, intendedRecords);
-	const trainingRecords = Math.min(intendedRecords ?? records.rows, mostTrainingRecords(records.rows));
-	for (const { who } of jobs) requireDealable(records.rows, trainingRecords, who.participants);
+	const trainingRecords = Math.min(intendedRecords ?? records.rows, maxTrainingRecords(records.rows));
+	for (const { who } of jobs) requirePartitionable(records.rows, trainingRecords, who.participants);
 	const given = { ...levels, ...hyperparametersOf(options, intendedRecords ?? trainingRecords) };
 	const swept = jobs.map(({ job, ...rest }) => ({
 		name: job.name,

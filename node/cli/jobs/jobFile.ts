@@ -6,7 +6,7 @@
 import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { catalog } from "../../../src/data/catalog.ts";
-import { type DatasetSchema, placeWarning } from "../../../src/data/schema.ts";
+import { columnOrderWarning, type DatasetSchema } from "../../../src/data/schema.ts";
 import { readSpecification } from "../../../src/jobs/specification.ts";
 import { queryReleaseSchema } from "../../../src/techniques/queries/release.ts";
 import { tuningSchema } from "../../../src/techniques/training/tuning.ts";
@@ -39,7 +39,7 @@ export async function readJobFile(
 export function jobFileWarning({ data }: Record<string, unknown>): string | undefined {
 	const { description } = data as { readonly description?: DatasetSchema };
 	const isBuiltIn = [...catalog.values()].some((known) => known.description.name === description?.name);
-	return description === undefined || isBuiltIn ? undefined : placeWarning(description);
+	return description === undefined || isBuiltIn ? undefined : columnOrderWarning(description);
 }
 
 /**

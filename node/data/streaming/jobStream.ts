@@ -19,7 +19,7 @@ import {
 import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import { isFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { type LocalState, NEW_SITE } from "../../../src/techniques/training/local/localState.ts";
+import { INITIAL_LOCAL_STATE, type LocalState } from "../../../src/techniques/training/local/localState.ts";
 import { epochsStart } from "../../../src/techniques/training/local/localSteps.ts";
 import {
 	roundsAPass,
@@ -89,7 +89,7 @@ export class JobStream {
 	 * @param own the participant's local state, which local epochs may use
 	 * @throws AlthingError `data.*`, `learning.*`
 	 */
-	round(round: number, state: GlobalState, own: LocalState = NEW_SITE): Promise<StreamedRound> {
+	round(round: number, state: GlobalState, own: LocalState = INITIAL_LOCAL_STATE): Promise<StreamedRound> {
 		const answer = this.#turn.then(() => this.#round(round, state, own));
 		this.#turn = answer.catch(() => {});
 		return answer;

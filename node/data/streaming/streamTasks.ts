@@ -7,9 +7,9 @@ import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { SplitKind } from "../../../src/data/split/split.ts";
 import type { DataSummary } from "../../../src/data/survey/recordSurvey.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
-import type { Figures } from "../../../src/learning/measures/testMetrics.ts";
+import type { TestMetrics } from "../../../src/learning/measures/testMetrics.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
-import type { SiteQuestion } from "../../../src/techniques/evaluation/heldOutPass.ts";
+import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
@@ -78,7 +78,7 @@ export type StreamTask =
 	| { readonly kind: "sums"; readonly set: RegisteredStream; readonly query: QuerySpec }
 	/** Evaluates a model on the test set. */
 	| { readonly kind: "figures"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
-	| { readonly kind: "tally"; readonly set: RegisteredStream; readonly question: SiteQuestion }
+	| { readonly kind: "tally"; readonly set: RegisteredStream; readonly question: ParticipantQuery }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
 	/** Frees a job's resources before its thread exits. */
 	| { readonly kind: "close" };
@@ -111,5 +111,5 @@ export type StreamResult =
 	| { readonly kind: "round"; readonly round: StreamedRound }
 	| { readonly kind: "sums"; readonly sums: Float64Array }
 	| { readonly kind: "keys"; readonly result: KeyPassResult }
-	| { readonly kind: "figures"; readonly figures: Figures }
+	| { readonly kind: "figures"; readonly figures: TestMetrics }
 	| { readonly kind: "closed" };

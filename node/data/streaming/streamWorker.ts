@@ -8,7 +8,7 @@ import { roundBuffers } from "../../../src/jobs/passes.ts";
 import { columnIn, passOver } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
-import { decodeLocalState, NEW_SITE } from "../../../src/techniques/training/local/localState.ts";
+import { decodeLocalState, INITIAL_LOCAL_STATE } from "../../../src/techniques/training/local/localState.ts";
 import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { openLocation } from "../sources/openLocation.ts";
@@ -62,12 +62,12 @@ async function evaluate(
 	task: Extract<StreamTask, { kind: "figures" | "tally" }>,
 	source: RecordSource,
 ): Promise<StreamResult> {
-	const { exactFigures, exactTally } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
+	const { exactMetrics, exactTally } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
 	const { description, splitKey: key, split: kind, heldOutRows } = task.set;
 	const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
 	const records = { source, description, split, heldOutRows, signal: ending.signal };
 	return task.kind === "figures"
-		? { kind: "figures", figures: await exactFigures(records, task.question) }
+		? { kind: "figures", figures: await exactMetrics(records, task.question) }
 		: { kind: "sums", sums: await exactTally(records, task.question) };
 }
 
@@ -113,7 +113,7 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 			const state = decodeGlobalState(task.state, task.plan.parameterCount);
 			const { parameterCount, shared } = task.plan;
 			const counts = { parameterCount, sharedCount: shared.count };
-			const own = task.own === undefined ? NEW_SITE : decodeLocalState(task.own, counts);
+			const own = task.own === undefined ? INITIAL_LOCAL_STATE : decodeLocalState(task.own, counts);
 			const round = await (await streamOf(task)).round(task.round, state, own);
 			return { result: { kind: "round", round }, transfer: roundBuffers(round) };
 		}

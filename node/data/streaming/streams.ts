@@ -7,9 +7,9 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
-import type { Figures } from "../../../src/learning/measures/testMetrics.ts";
+import type { TestMetrics } from "../../../src/learning/measures/testMetrics.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
-import type { SiteQuestion } from "../../../src/techniques/evaluation/heldOutPass.ts";
+import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
@@ -127,12 +127,12 @@ export class DataStreams {
 	 * Returns a model's exact metrics on the test set.
 	 * @throws AlthingError `data.*`, `learning.*`
 	 */
-	async figures(set: RegisteredStream, question: EvaluationRequest): Promise<Figures> {
+	async figures(set: RegisteredStream, question: EvaluationRequest): Promise<TestMetrics> {
 		return answer(await this.#once({ kind: "figures", set, question }), "figures").figures;
 	}
 
 	/** The exact sums of an evaluation, before noise. @throws AlthingError `data.*`, `learning.*` */
-	async tally(set: RegisteredStream, question: SiteQuestion): Promise<Float64Array> {
+	async tally(set: RegisteredStream, question: ParticipantQuery): Promise<Float64Array> {
 		return answer(await this.#once({ kind: "tally", set, question }), "sums").sums;
 	}
 

@@ -10,7 +10,7 @@ import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import { largestCohort } from "../../../src/techniques/training/job/cohortTreeChoice.ts";
+import { maxCohortSize } from "../../../src/techniques/training/job/cohortTreeChoice.ts";
 
 /**
  * @returns undefined for a job that aggregates all participants in one sum
@@ -23,7 +23,7 @@ export function cohortTreeOf(
 ): TrainingJobOptions["tree"] {
 	const { cohortSize: least } = traitsOf(spec);
 	if (least === undefined) return undefined;
-	const cohortSize = largestCohort(participants, least);
+	const cohortSize = maxCohortSize(participants, least);
 	if (cohortSize === undefined || Math.ceil(participants / cohortSize) > MAX_COHORTS)
 		throw new AlthingError(
 			"job.cohort_too_small",

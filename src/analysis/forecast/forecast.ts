@@ -8,7 +8,7 @@ import { measure } from "../../learning/measures/measures.ts";
 import { overSeeds, student95 } from "../../learning/measures/seeds.ts";
 import { type Estimated, reachAbove, reachBelow, withinUnit } from "../../learning/measures/shares.ts";
 import { HELD_OUT_FRACTION } from "../../techniques/training/local/localData.ts";
-import { mostTrainingRecords } from "../simulation/partition.ts";
+import { maxTrainingRecords } from "../simulation/partition.ts";
 import { runTrial } from "../trial.ts";
 import { clusters } from "./clusters.ts";
 import { heldOutBeside, releasedResult, type SizedJob } from "./releasedResult.ts";
@@ -136,7 +136,7 @@ export async function scoreOf(job: SizedJob, records: Dataset, seed: number): Pr
 }
 
 function simulatedRecords({ trainingRecords }: SizedJob, rows: number): number {
-	return Math.min(trainingRecords, mostTrainingRecords(rows));
+	return Math.min(trainingRecords, maxTrainingRecords(rows));
 }
 
 function classesOf({ spec }: SizedJob): number {

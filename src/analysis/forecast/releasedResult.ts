@@ -16,8 +16,8 @@ import type { FinalEvaluationPlan } from "../../techniques/training/evaluation/f
 import { HELD_OUT_FRACTION } from "../../techniques/training/local/localData.ts";
 import { planTraining } from "../../techniques/training/plan/plan.ts";
 import { errorOf } from "../../techniques/training/release/labelUnit.ts";
-import { figureVariance } from "../../techniques/training/release/metricPacking.ts";
-import { FIGURES, planTrees } from "../../techniques/trees/rounds/treePlan.ts";
+import { metricVariance } from "../../techniques/training/release/metricPacking.ts";
+import { METRIC_COUNT, planTrees } from "../../techniques/trees/rounds/treePlan.ts";
 import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
 
 /** A job with its public participation and size. */
@@ -59,12 +59,12 @@ export function releasePrecision({ spec, who, trainingRecords }: SizedJob): Rele
 function siteNoise(spec: SimulatedJob, who: Participation): number {
 	if (trainsTrees(spec)) {
 		const { evaluation, final } = planTrees(spec, who);
-		return final ? finalNoise(final) : (evaluation.sigmaLocal * Math.sqrt(FIGURES)) / evaluation.scale;
+		return final ? finalNoise(final) : (evaluation.sigmaLocal * Math.sqrt(METRIC_COUNT)) / evaluation.scale;
 	}
 	const plan = planTraining(spec, who);
 	if (plan.final) return finalNoise(plan.final);
 	return Math.max(
-		...plan.noise.map((one) => Math.sqrt(figureVariance(plan, one.metricSigma)) / one.metricUnit),
+		...plan.noise.map((one) => Math.sqrt(metricVariance(plan, one.metricSigma)) / one.metricUnit),
 	);
 }
 

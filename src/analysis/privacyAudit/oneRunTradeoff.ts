@@ -12,7 +12,7 @@ import { type Guesses, largestRefuted, requireGuesses } from "./oneRun.ts";
  * A symmetric trade-off curve, as its inverse: the smallest false-positive rate with which a
  * test of membership can have this true-positive rate. Increasing, at most its argument.
  */
-export type LeastFalsePositiveRate = (truePositiveRate: number) => number;
+export type MinFalsePositiveRate = (truePositiveRate: number) => number;
 
 /**
  * Whether that many right guesses have a probability below `significance` for every mechanism
@@ -21,7 +21,7 @@ export type LeastFalsePositiveRate = (truePositiveRate: number) => number;
  */
 export function refutesTradeoff(
 	guesses: Guesses,
-	leastFalsePositiveRate: LeastFalsePositiveRate,
+	leastFalsePositiveRate: MinFalsePositiveRate,
 	significance: number,
 ): boolean {
 	requireGuesses(guesses, 0);
@@ -54,11 +54,11 @@ export function refutesTradeoff(
  */
 export function oneRunGaussianEpsilonLower(guesses: Guesses, delta: number, significance: number): number {
 	return largestRefuted((epsilon) =>
-		refutesTradeoff(guesses, gaussianLeastFalsePositiveRate(gaussianMu(epsilon, delta)), significance),
+		refutesTradeoff(guesses, gaussianMinFalsePositiveRate(gaussianMu(epsilon, delta)), significance),
 	);
 }
 
 /** The curve of N(0, 1) against N(mu, 1). */
-export function gaussianLeastFalsePositiveRate(mu: number): LeastFalsePositiveRate {
+export function gaussianMinFalsePositiveRate(mu: number): MinFalsePositiveRate {
 	return (truePositiveRate) => normalCdf(normalQuantile(truePositiveRate) - mu);
 }

@@ -9,7 +9,7 @@
 import { epsilonOfMu, normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";
 import { clopperPearsonUpper, requireSignificance } from "./clopperPearson.ts";
 import { type Guesses, oneRunEpsilonLower } from "./oneRun.ts";
-import { type LeastFalsePositiveRate, refutesTradeoff } from "./oneRunTradeoff.ts";
+import { type MinFalsePositiveRate, refutesTradeoff } from "./oneRunTradeoff.ts";
 
 export interface CanaryScores {
 	/** Whether each canary was in, by a fair coin of its own. */
@@ -24,7 +24,7 @@ export interface ScoreClaim {
 	/** The delta that lower bounds on epsilon are stated at, in (0, 1). */
 	readonly delta: number;
 	/** The claimed trade-off curve. */
-	readonly curve: LeastFalsePositiveRate;
+	readonly curve: MinFalsePositiveRate;
 }
 
 interface OneRunBound extends Guesses {

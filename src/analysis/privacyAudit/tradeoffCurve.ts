@@ -5,7 +5,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { deltaBounds, epsilonBounds } from "../../privacy/accounting/accountant.ts";
 import type { PrivacyEvent } from "../../privacy/accounting/events.ts";
-import type { LeastFalsePositiveRate } from "./oneRunTradeoff.ts";
+import type { MinFalsePositiveRate } from "./oneRunTradeoff.ts";
 
 /** The number of (epsilon, delta) pairs in the curve. More pairs tighten it, and any number is sound. */
 const CLAIMS = 33;
@@ -23,7 +23,7 @@ export interface PrivacyClaim {
  * and 1 - FPR <= e^epsilon (1 - TPR) + delta (Wasserman, Zhou 2010; Kairouz, Oh, Viswanath 2015).
  * @throws AlthingError `audit.bad_argument`
  */
-export function curveOfClaims(claims: readonly PrivacyClaim[]): LeastFalsePositiveRate {
+export function curveOfClaims(claims: readonly PrivacyClaim[]): MinFalsePositiveRate {
 	// NaN would compare as "no violation".
 	if (!claims.every(({ epsilon, delta }) => epsilon >= 0 && delta >= 0 && delta <= 1)) {
 		throw new AlthingError(

@@ -12,10 +12,10 @@ export interface Deal {
 
 /** Beyond it an accuracy's standard error is below half a point. */
 const MAX_TEST_RECORDS = 10_000;
-const MIN_RECORDS_PER_SITE = 4;
+const MIN_RECORDS_PER_PARTICIPANT = 4;
 
 /** Returns the number of training records left after a node's usual test fraction. */
-export function mostTrainingRecords(rows: number): number {
+export function maxTrainingRecords(rows: number): number {
 	return Math.floor(rows * (1 - HELD_OUT_FRACTION));
 }
 
@@ -31,8 +31,8 @@ export function shuffledRows(rows: number, seed: number): Int32Array {
 }
 
 /** @throws AlthingError `analysis.too_few_records` */
-export function requireDealable(rows: number, trainingRecords: number, sites: number): void {
-	const [least, most] = [MIN_RECORDS_PER_SITE * sites, mostTrainingRecords(rows)];
+export function requirePartitionable(rows: number, trainingRecords: number, sites: number): void {
+	const [least, most] = [MIN_RECORDS_PER_PARTICIPANT * sites, maxTrainingRecords(rows)];
 	if (trainingRecords >= least && trainingRecords <= most) return;
 	throw new AlthingError(
 		"analysis.too_few_records",
@@ -47,7 +47,7 @@ export function requireDealable(rows: number, trainingRecords: number, sites: nu
  * @throws AlthingError `analysis.too_few_records`
  */
 export function deal(rows: number, trainingRecords: number, sites: number, seed: number): Deal {
-	requireDealable(rows, trainingRecords, sites);
+	requirePartitionable(rows, trainingRecords, sites);
 	const order = shuffledRows(rows, seed);
 	const train = order.subarray(0, trainingRecords);
 	const heldOut = order.subarray(trainingRecords, Math.ceil(trainingRecords / (1 - HELD_OUT_FRACTION)));

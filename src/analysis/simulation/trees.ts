@@ -13,7 +13,7 @@ import { tableOf } from "../../techniques/trees/job/table.ts";
 import type { ResolvedTreeJob } from "../../techniques/trees/job/treeJob.ts";
 import type { TreeModel } from "../../techniques/trees/model/treeModel.ts";
 import { initialTreeState } from "../../techniques/trees/rounds/schedule.ts";
-import { TreeSite } from "../../techniques/trees/rounds/treeParticipant.ts";
+import { TreeParticipant } from "../../techniques/trees/rounds/treeParticipant.ts";
 import { planTrees } from "../../techniques/trees/rounds/treePlan.ts";
 import { applySum, Contributor } from "../../techniques/trees/rounds/treeRound.ts";
 import { decodeTreeState, encodeTreeState, modelIn } from "../../techniques/trees/state/treeState.ts";
@@ -35,7 +35,7 @@ export function trainTrees(
 	const table = tableOf(spec);
 	const plan = planTrees(spec, who);
 	const contributor = new Contributor(table, plan);
-	const members = sites.map((records) => new TreeSite(table, records));
+	const members = sites.map((records) => new TreeParticipant(table, records));
 	let applied: AppliedSum = { state: encodeTreeState(initialTreeState(table, beacon)), metrics: {} };
 	for (let round = 0; round < protocolRounds(spec.training); round++) {
 		const state = decodeTreeState(applied.state);

@@ -22,7 +22,7 @@ const NEGLIGIBLE = 1e-9;
 const RIDGE = 1e-9;
 
 /** @param levels by factor: how many values it has, or Infinity */
-export function leastPoints(levels: readonly number[]): number {
+export function minPoints(levels: readonly number[]): number {
 	return POINTS_PER_TERM * degreesUpTo(KEPT_DEGREE, levels).length;
 }
 

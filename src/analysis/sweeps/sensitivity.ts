@@ -4,7 +4,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { overSeeds } from "../../learning/measures/seeds.ts";
 import { haltonPoints } from "./halton.ts";
-import { leastPoints } from "./polynomialChaos.ts";
+import { minPoints } from "./polynomialChaos.ts";
 import type { Parameter } from "./setting.ts";
 import { type Share, sobolIndices } from "./sobol.ts";
 import { settingAt, valueAt, variedParameters } from "./space.ts";
@@ -43,10 +43,10 @@ export async function sensitivityOf(sweep: Sweep, samples: number): Promise<Sens
 	const levels = varied
 		.map((one) => space[one]!)
 		.map((domain) => ("from" in domain ? Number.POSITIVE_INFINITY : domain.length));
-	if (samples < leastPoints(levels))
+	if (samples < minPoints(levels))
 		throw new AlthingError(
 			"analysis.bad_sweep",
-			`These parameters need at least ${leastPoints(levels)} samples.`,
+			`These parameters need at least ${minPoints(levels)} samples.`,
 		);
 	const points = haltonPoints(samples, varied.length, 0);
 	const requests = points.map((point, i) => ({

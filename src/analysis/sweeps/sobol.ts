@@ -26,7 +26,7 @@ interface Variances {
 
 /**
  * @param levels by factor: how many values it has, at least 2, or Infinity
- * @param points uniform in the unit cube, at least `leastPoints(levels)`
+ * @param points uniform in the unit cube, at least `minPoints(levels)`
  * @param values at the points. Where all are equal, every share is 0.
  */
 export function sobolIndices(

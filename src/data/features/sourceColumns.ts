@@ -18,18 +18,18 @@ interface SchemaColumns {
 }
 
 /** A column's index and name in the file. */
-interface PlacedColumn {
+interface IndexedColumn {
 	readonly place: number;
 	readonly name: string;
 }
 
 export interface SourceColumns {
 	/** The features in schema order. */
-	readonly features: readonly (PlacedColumn & { readonly as: FeatureColumn })[];
+	readonly features: readonly (IndexedColumn & { readonly as: FeatureColumn })[];
 	/** Undefined for records without one. */
-	readonly label: PlacedColumn | undefined;
+	readonly label: IndexedColumn | undefined;
 	/** In the order of the schema; empty if it has no key. */
-	readonly keys: readonly PlacedColumn[];
+	readonly keys: readonly IndexedColumn[];
 }
 
 /**
@@ -54,8 +54,8 @@ export function sourceColumns(
 	]);
 	const ignored = new Set(ignore.map(normalText));
 	requireDistinct(header, ignored, source);
-	const places = firstPlaces(names);
-	const placed = (name: string): PlacedColumn | undefined => {
+	const places = firstIndices(names);
+	const placed = (name: string): IndexedColumn | undefined => {
 		const place = places.get(normalText(name));
 		return place === undefined ? undefined : { place, name: header[place]! };
 	};
@@ -114,7 +114,7 @@ function inTheirCase(header: readonly string[], wanted: readonly string[]): read
 	});
 }
 
-function firstPlaces(names: readonly string[]): Map<string, number> {
+function firstIndices(names: readonly string[]): Map<string, number> {
 	return new Map(names.map((name, place) => [name, place] as const).reverse());
 }
 
@@ -136,7 +136,7 @@ function requireColumn(
 /** Rejects duplicate column names, unless they are ignored. */
 function requireDistinct(header: readonly string[], ignored: ReadonlySet<string>, source: string): void {
 	const names = header.map(normalText);
-	const places = firstPlaces(names);
+	const places = firstIndices(names);
 	const twice = names.findIndex((name, place) => places.get(name) !== place && !ignored.has(name));
 	if (twice < 0) return;
 	throw new AlthingError(

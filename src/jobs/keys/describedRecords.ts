@@ -55,7 +55,7 @@ export function isSameShape(one: DatasetSchema, other: DatasetSchema): boolean {
  * organization's schema could fail on a single record, and dropping out would then reveal that record without
  * a charge.
  */
-export function otherDescription({ data }: Specification, { description }: OwnRecords): Unfit | undefined {
+export function schemaMismatch({ data }: Specification, { description }: OwnRecords): Unfit | undefined {
 	if (equalBytes(comparable(data.description), comparable(description))) return undefined;
 	return {
 		code: "policy.other_description",

@@ -41,7 +41,7 @@ export const DEPTHWISE_ORDER = [2, 3, 0, 1] as const;
  * Maps each index in ONNX's layout of a recurrent kernel or bias to the index in ours. Ours is [rows, gates x
  * units], with one row for a bias. ONNX's is [1, gates x units, rows], with its own gate order.
  */
-function gatePlaces(rows: number, { cell, units }: LayerOf<"recurrent">): number[] {
+function gateIndices(rows: number, { cell, units }: LayerOf<"recurrent">): number[] {
 	const width = GATE_ORDER[cell].length * units;
 	return GATE_ORDER[cell].flatMap((gate) =>
 		Array.from({ length: units * rows }, (_, place) => {
@@ -53,13 +53,13 @@ function gatePlaces(rows: number, { cell, units }: LayerOf<"recurrent">): number
 
 /** A recurrent layer's weights as ONNX wants them. */
 export function gatesToOnnx(values: Float32Array, rows: number, layer: LayerOf<"recurrent">): Float32Array {
-	return Float32Array.from(gatePlaces(rows, layer), (place) => values[place]!);
+	return Float32Array.from(gateIndices(rows, layer), (place) => values[place]!);
 }
 
 /** The inverse of {@link gatesToOnnx}. */
 function gatesFromOnnx(values: Float32Array, rows: number, layer: LayerOf<"recurrent">): Float32Array {
 	const result = new Float32Array(values.length);
-	gatePlaces(rows, layer).forEach((place, index) => {
+	gateIndices(rows, layer).forEach((place, index) => {
 		result[place] = values[index]!;
 	});
 	return result;

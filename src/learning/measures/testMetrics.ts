@@ -56,7 +56,7 @@ interface Comparison {
 }
 
 /** A metric is absent if it has no records, or too few relative to the noise. */
-export interface Figures {
+export interface TestMetrics {
 	readonly records: number;
 	readonly measures: Measures<Estimated>;
 	readonly groups?: Comparison | undefined;
@@ -68,11 +68,11 @@ export interface Figures {
  * @param noiseVariance of each sum, in records squared
  * @param names as many as the tally has groups and sites
  */
-export function figuresOf(
+export function testMetricsOf(
 	tally: Tally,
 	noiseVariance: number,
 	names: Record<"groups" | "sites", readonly string[]>,
-): Figures {
+): TestMetrics {
 	const { classes, hasReference } = tally.shape;
 	const [apart, differing, lost] = tally.shares("distance", noiseVariance).map((share) => estimated(share));
 	const distance = {

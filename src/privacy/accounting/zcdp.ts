@@ -19,7 +19,7 @@ export function zcdpEpsilon(rho: number, delta: number): number {
 	if (rho === 0 || 2 * Math.log(delta) > Math.log(-Math.expm1(-rho))) return 0;
 	return Math.max(
 		0,
-		leastOverOrders((a) => rho * a + atOrder(a, -Math.log(delta))),
+		minimizeOverOrders((a) => rho * a + atOrder(a, -Math.log(delta))),
 	);
 }
 
@@ -31,7 +31,7 @@ export function zcdpEpsilon(rho: number, delta: number): number {
 export function zcdpDelta(rho: number, epsilon: number): number {
 	requireEpsilon(epsilon);
 	if (rho === 0) return 0;
-	const logDelta = leastOverOrders((a) => (a - 1) * (rho * a - epsilon + atOrder(a, 0)));
+	const logDelta = minimizeOverOrders((a) => (a - 1) * (rho * a - epsilon + atOrder(a, 0)));
 	return Math.min(Math.sqrt(-Math.expm1(-rho)), Math.exp(Math.min(0, logDelta)));
 }
 
@@ -43,7 +43,7 @@ export function zcdpDelta(rho: number, epsilon: number): number {
 export function zcdpRho(epsilon: number, delta: number): number {
 	requireDelta(delta);
 	requireEpsilon(epsilon);
-	return Math.max(0, -leastOverOrders((a) => (atOrder(a, -Math.log(delta)) - epsilon) / a));
+	return Math.max(0, -minimizeOverOrders((a) => (atOrder(a, -Math.log(delta)) - epsilon) / a));
 }
 
 /**
@@ -55,7 +55,7 @@ function atOrder(a: number, logInverseDelta: number): number {
 }
 
 /** Minimizes over the orders a > 1. The functions above are unimodal in log(a - 1). */
-function leastOverOrders(value: (order: number) => number): number {
+function minimizeOverOrders(value: (order: number) => number): number {
 	return lowestPoint((logDown) => value(1 + Math.exp(logDown)), Math.log(1e-10), Math.log(1e15), SETTLED)
 		.value;
 }

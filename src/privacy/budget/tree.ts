@@ -31,14 +31,14 @@ export interface TreeState {
 	/** Each account's children, in the order in which their losses are summed. */
 	readonly children: ReadonlyMap<string, readonly string[]>;
 	readonly datasets: ReadonlyMap<string, Registration>;
-	readonly unnamed: ReadonlyMap<string, UnnamedDealing>;
+	readonly unnamed: ReadonlyMap<string, UnnamedSplit>;
 }
 
 /** A dataset's account and train/test split. */
 export type Registration = Pick<RegisterRecord, "account" | "dealing">;
 
 /** The split that applies to charges without a recorded one, or "several". */
-type UnnamedDealing = { readonly dealing: string } | "several";
+type UnnamedSplit = { readonly dealing: string } | "several";
 
 export class AccountTree implements TreeShape {
 	readonly #accounts = new Map<string, Account>();
@@ -46,7 +46,7 @@ export class AccountTree implements TreeShape {
 	/** Registrations by dataset name. */
 	readonly #datasets = new Map<string, Registration>();
 	/** By account. */
-	readonly #unnamed = new Map<string, UnnamedDealing>();
+	readonly #unnamed = new Map<string, UnnamedSplit>();
 
 	/** Loads saved accounts into an empty tree. */
 	restore({ accounts, children, datasets, unnamed }: TreeState): void {

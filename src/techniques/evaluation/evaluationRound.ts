@@ -10,7 +10,7 @@ import { passedFor } from "../../jobs/passes.ts";
 import type { Specification } from "../../jobs/specification.ts";
 import type { SumTasks } from "../../jobs/sumRounds.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
-import { type Figures, figuresOf } from "../../learning/measures/testMetrics.ts";
+import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
 import { fromRing } from "../../privacy/fixedPoint.ts";
 import { inUnits } from "../queries/localVector.ts";
 import type { QueryPlan } from "../queries/plan.ts";
@@ -36,7 +36,7 @@ export const evaluationWorkerTasks: SumTasks = {
 	},
 };
 
-export interface NoisedFigures extends Figures {
+export interface NoisedMetrics extends TestMetrics {
 	/** Standard deviation of the noise in each sum. */
 	readonly noiseRecords: number;
 }
@@ -45,12 +45,12 @@ export interface NoisedFigures extends Figures {
  * @returns undefined before the round
  * @throws AlthingError `query.bad_state` for a state of something else
  */
-export function figuresIn(
+export function metricsIn(
 	state: Uint8Array,
 	plan: QueryPlan,
 	shape: TallyShape,
-	names: Parameters<typeof figuresOf>[2],
-): NoisedFigures | undefined {
+	names: Parameters<typeof testMetricsOf>[2],
+): NoisedMetrics | undefined {
 	const { success, data } = z
 		.strictObject({ sums: z.array(z.int()).length(plan.length), survivors: z.int().min(1) })
 		.nullable()
@@ -61,5 +61,5 @@ export function figuresIn(
 	const tally = new Tally(shape);
 	tally.sums.set(data.sums.map((sum) => sum / plan.unitsPerRecord));
 	const noiseRecords = (plan.sigmaLocal * Math.sqrt(data.survivors)) / plan.unitsPerRecord;
-	return { ...figuresOf(tally, noiseRecords ** 2, names), noiseRecords };
+	return { ...testMetricsOf(tally, noiseRecords ** 2, names), noiseRecords };
 }

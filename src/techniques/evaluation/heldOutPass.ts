@@ -7,7 +7,7 @@ import { changed, type Split, splitterOf } from "../../data/split/split.ts";
 import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
 import { exactAuc } from "../../learning/measures/ranking.ts";
 import { type TalliedRecords, Tally, type TallyShape } from "../../learning/measures/tally.ts";
-import { type Figures, figuresOf } from "../../learning/measures/testMetrics.ts";
+import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
 import { clamp, VALUE_STEPS } from "../queries/localVector.ts";
 import { groupNames, groupsOf } from "./groups.ts";
 import { type Predictor, predictorOf } from "./predictor.ts";
@@ -31,7 +31,10 @@ const FINE_SCORE_BINS = 2048;
  * Computes exact metrics, which must stay at this organization.
  * @throws AlthingError `data.*`, `learning.*`, `model.not_finite`, `evaluation.no_records`
  */
-export async function exactFigures(records: HeldOutRecords, question: EvaluationRequest): Promise<Figures> {
+export async function exactMetrics(
+	records: HeldOutRecords,
+	question: EvaluationRequest,
+): Promise<TestMetrics> {
 	const { description, heldOutRows } = records;
 	if (heldOutRows === 0) {
 		throw new AlthingError(
@@ -65,14 +68,14 @@ export async function exactFigures(records: HeldOutRecords, question: Evaluation
 		kept?.labels.set(labels, row);
 		row += labels.length;
 	}
-	const figures = figuresOf(tally, 0, { groups: groupNames(question.by), sites: [] });
+	const figures = testMetricsOf(tally, 0, { groups: groupNames(question.by), sites: [] });
 	return kept === undefined
 		? figures
 		: { ...figures, measures: { ...figures.measures, auc: exactAuc(kept) } };
 }
 
 /** A participant's part in a federated evaluation. */
-export interface SiteQuestion extends EvaluationRequest {
+export interface ParticipantQuery extends EvaluationRequest {
 	readonly shape: TallyShape;
 	/** The participant's index among those reported individually, or -1. */
 	readonly site: number;
@@ -82,7 +85,7 @@ export interface SiteQuestion extends EvaluationRequest {
  * Returns the tally before noise, in the integer units of a query's sums.
  * @throws AlthingError `data.*`, `learning.*`; never because of a prediction
  */
-export async function exactTally(records: HeldOutRecords, question: SiteQuestion): Promise<Float64Array> {
+export async function exactTally(records: HeldOutRecords, question: ParticipantQuery): Promise<Float64Array> {
 	const tally = new Tally(question.shape, VALUE_STEPS);
 	for await (const block of predicted(records, question)) tally.add({ ...block, site: question.site });
 	return tally.sums.map((sum) => sum * VALUE_STEPS);

@@ -3,7 +3,7 @@ import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { type Interval, roundedInterval, roundedValue } from "../../jobs/results/digits.ts";
 import { answerDetails } from "../../jobs/results/listing.ts";
 import type { JobOutcome, Presentation, ResultTable, ResultView } from "../../jobs/results/presentation.ts";
-import type { NoisedFigures } from "./evaluationRound.ts";
+import type { NoisedMetrics } from "./evaluationRound.ts";
 
 const LABELS = {
 	accuracy: "accuracy",
@@ -43,7 +43,7 @@ export function presentEvaluation(
 	return {
 		subject: "evaluation",
 		settings: [{ label: "evaluates", value: `the model of job ${model.job}` }],
-		result: outcome.answer && federatedResult(outcome.answer as NoisedFigures, outcome),
+		result: outcome.answer && federatedResult(outcome.answer as NoisedMetrics, outcome),
 	};
 }
 
@@ -63,7 +63,7 @@ export function evaluationResult({ measures, distance, groups }: Evaluation): Re
 	};
 }
 
-function federatedResult(answer: NoisedFigures, { contributors, nameOf }: JobOutcome): ResultView {
+function federatedResult(answer: NoisedMetrics, { contributors, nameOf }: JobOutcome): ResultView {
 	const { sites, records, noiseRecords } = answer;
 	const { tables = [], summary = [] } = evaluationResult(answer);
 	const named = sites && { ...sites, each: sites.each.map((one) => ({ ...one, name: nameOf(one.name) })) };

@@ -17,7 +17,7 @@ import {
 	statementOf,
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
-import { described, otherDescription } from "../../jobs/keys/describedRecords.ts";
+import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { aboveStatedCap, statedRecordCap } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";
@@ -29,13 +29,13 @@ import { planSums, type QueryPlan } from "../queries/plan.ts";
 import { queryJobSchema } from "../queries/queryJob.ts";
 import { federatedPrivacySchema } from "../queries/spec.ts";
 import { oneSumPlan } from "../queries/technique.ts";
-import { evaluationWorkerTasks, figuresIn, NOT_EVALUATED } from "./evaluationRound.ts";
+import { evaluationWorkerTasks, metricsIn, NOT_EVALUATED } from "./evaluationRound.ts";
 import { checkedGroups, groupNames, groupsSchema } from "./groups.ts";
 import { tallyPasses } from "./passes.ts";
 import { presentEvaluation } from "./presentation.ts";
 import { shapeOf } from "./request.ts";
 
-const MAX_SITES = 256;
+const MAX_PARTICIPANTS = 256;
 const MAX_CLASSES = 1000;
 /** Fewer bins lose more of the scores' order, and more bins accumulate more noise. */
 const SCORE_BINS = 16;
@@ -60,7 +60,7 @@ export const evaluationJobSchema = queryJobSchema.omit({ query: true }).extend({
 			.describe("Also reports the metrics by group, for up to 64 categories or bins of one column."),
 		sites: z
 			.array(z.string().max(128).refine(isPeerId, "must be a peer ID"))
-			.max(MAX_SITES)
+			.max(MAX_PARTICIPANTS)
 			.refine((sites) => new Set(sites).size === sites.length, "must list each member only once")
 			.default([])
 			.describe(
@@ -131,11 +131,11 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 		return {
 			...oneSumPlan(asked, who, plan),
 			initialState: () => NOT_EVALUATED,
-			answer: (state) => figuresIn(state, plan, shape, { groups: groupNames(by), sites }),
+			answer: (state) => metricsIn(state, plan, shape, { groups: groupNames(by), sites }),
 			passes: tallyPasses({ models: modelsOf(spec), shape, by, sites }),
 		};
 	},
-	unfit: (spec, own) => otherDescription(spec, own) ?? unfitRecords(spec, own),
+	unfit: (spec, own) => schemaMismatch(spec, own) ?? unfitRecords(spec, own),
 	workerTasks: async () => evaluationWorkerTasks,
 };
 

@@ -7,7 +7,7 @@ import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
-import { described, otherDescription } from "../../jobs/keys/describedRecords.ts";
+import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import type { Technique } from "../../jobs/technique.ts";
@@ -77,7 +77,7 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 	},
 	unfit: (spec, own) =>
 		spec.data.records === undefined
-			? (otherDescription(spec, own) ?? aboveCaps(spec, own))
+			? (schemaMismatch(spec, own) ?? aboveCaps(spec, own))
 			: otherRecords(spec, own),
 	workerTasks: async () => (await import("./workerTasks.ts")).mpcWorkerTasks,
 };

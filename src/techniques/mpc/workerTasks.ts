@@ -24,12 +24,12 @@ export interface ContributeTask {
 }
 
 /** Integers below 2^53, by input name. */
-export type SiteInputs = Readonly<Record<string, Float64Array>>;
+export type LocalInputs = Readonly<Record<string, Float64Array>>;
 
 export interface MpcWorkerTasks {
-	contribute(job: Job, task: ContributeTask): Promise<LocalOutcome<SiteInputs>>;
+	contribute(job: Job, task: ContributeTask): Promise<LocalOutcome<LocalInputs>>;
 	/** The task of an organization that contributes no records. */
-	drawNoise(job: Job, task: Pick<ContributeTask, "stage">): Promise<LocalOutcome<SiteInputs>>;
+	drawNoise(job: Job, task: Pick<ContributeTask, "stage">): Promise<LocalOutcome<LocalInputs>>;
 }
 
 /** The limit of the table sampler. Above it, the slower exact sampler is used. */
@@ -63,11 +63,11 @@ export const mpcWorkerTasks: MpcWorkerTasks = {
 	drawNoise: async ({ plan }, { stage }) => outcome(noiseOf(plan, stage)),
 };
 
-function outcome(result: SiteInputs): LocalOutcome<SiteInputs> {
+function outcome(result: LocalInputs): LocalOutcome<LocalInputs> {
 	return { result, transfer: Object.values(result).map(({ buffer }) => buffer as ArrayBuffer) };
 }
 
-function noiseOf({ stages }: MpcPlan, stage: number): SiteInputs {
+function noiseOf({ stages }: MpcPlan, stage: number): LocalInputs {
 	const shares = stages[stage]?.noise ?? [];
 	return Object.fromEntries(shares.map((share) => [`${NOISE}${share.name}`, drawn(share)]));
 }

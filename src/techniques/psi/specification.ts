@@ -170,7 +170,7 @@ export const psiJobSchema = z
 		path: ["results", "value", "of"],
 		message: "only a column of an organization whose records are compared can be added up",
 	})
-	.refine((spec) => mostKeys(spec) <= MAX_KEYS, {
+	.refine((spec) => maxKeyCount(spec) <= MAX_KEYS, {
 		path: ["data", "maximumRecords"],
 		message: `sum steps, passes and similar names give each record several keys, and at most ${MAX_KEYS} keys can be compared. Use fewer steps or passes, or lower data.maximumRecords`,
 	})
@@ -233,7 +233,7 @@ export function stepsOf({ results }: Pick<Compared, "results">): number {
 }
 
 /** Returns the maximum number of keys in one organization's list, before noise. */
-export function mostKeys(spec: Compared): number {
+export function maxKeyCount(spec: Compared): number {
 	return spec.data.maximumRecords * stepsOf(spec) * keysARecord(spec.keys);
 }
 
@@ -245,7 +245,7 @@ export function maximumKeysQueried({ data, keys }: PsiJob): number {
 /** The longest list that is taken from an organization, without the keys that noise adds. */
 export function longestList(spec: PsiJob, { isRecipient }: { readonly isRecipient: boolean }): number {
 	const { maximumKeysQueried = MAX_KEYS } = spec.data;
-	const longest = shownCount(mostKeys(spec));
+	const longest = shownCount(maxKeyCount(spec));
 	return isRecipient ? Math.min(longest, maximumKeysQueried * stepsOf(spec)) : longest;
 }
 

@@ -23,7 +23,7 @@ import { presentPsi } from "./presentation.ts";
 import {
 	isRecipient,
 	maximumKeysQueried,
-	mostKeys,
+	maxKeyCount,
 	type PsiJob,
 	psiJobHash,
 	psiJobSchema,
@@ -166,7 +166,7 @@ function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
 				x25519: 0,
 				ristretto255: 0,
 				published_set: 0,
-				oblivious_transfer: mostKeys(spec) * TRANSFER_BYTES,
+				oblivious_transfer: maxKeyCount(spec) * TRANSFER_BYTES,
 				shares_of_zero: comparisonBytes(rows, data.maximumRecords) + parts * rows * PART_BYTES,
 			};
 			return rows === 0 ? 0 : MEMORY_BYTES + inMemory[protocol];

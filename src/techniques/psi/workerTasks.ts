@@ -6,7 +6,7 @@ import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../crypto/psi
 import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
 import type { PsiPlan } from "./countNoise.ts";
 import { ChunkFile, chunksOf } from "./lists/chunkFile.ts";
-import { matchedPlaces, sortedTags } from "./lists/matching.ts";
+import { matchedIndices, sortedTags } from "./lists/matching.ts";
 import {
 	type Answer,
 	confirmedTags,
@@ -14,7 +14,7 @@ import {
 	type Question,
 	type ReceivedAnswer,
 } from "./provenAnswers.ts";
-import { mostKeys, type PsiJob } from "./specification.ts";
+import { maxKeyCount, type PsiJob } from "./specification.ts";
 
 type Job = LocalJob<PsiJob, PsiPlan>;
 
@@ -99,7 +99,7 @@ export const psiWorkerTasks: PsiWorkerTasks = {
 		const chunkBytes = chunkKeys * TAG_BYTES;
 		const lists = [chunksOf(own, chunkBytes), chunksOf(others, chunkBytes)] as const;
 		try {
-			return moved((await matchedPlaces(...lists, keysOf(spec, directory))).bytes);
+			return moved((await matchedIndices(...lists, keysOf(spec, directory))).bytes);
 		} catch (cause) {
 			throw asTheirs(cause);
 		}
@@ -115,7 +115,7 @@ function asTheirs(cause: unknown): unknown {
 }
 
 function keysOf(spec: PsiJob, directory: string) {
-	return { directory, keys: mostKeys(spec) };
+	return { directory, keys: maxKeyCount(spec) };
 }
 
 async function* inChunks(blocks: AsyncIterable<Uint8Array>, bytes: number): AsyncIterable<Uint8Array> {

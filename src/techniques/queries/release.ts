@@ -15,7 +15,7 @@ import { privateQuantile } from "../../privacy/mechanisms/privateQuantile.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { exactSums, sumScale, VALUE_STEPS } from "./localVector.ts";
 import { numberOf, type QueryRecords, rowFilter } from "./records.ts";
-import { boundsSchema, categoricalSchema, columnName, parsedQuestion, whereSchema } from "./spec.ts";
+import { boundsSchema, categoricalSchema, columnName, parsedQuery, whereSchema } from "./spec.ts";
 
 /** Most answers that all queries of one release may choose among: each costs an exponential to some hundred bits. */
 const MAX_ANSWERS = 262_144;
@@ -77,7 +77,7 @@ export type QueryRelease = z.infer<typeof queryReleaseSchema>;
  * @throws AlthingError `query.invalid` naming each key that is wrong
  */
 export function parseQueryRelease(value: unknown): QueryRelease {
-	return parsedQuestion(value, queryReleaseSchema);
+	return parsedQuery(value, queryReleaseSchema);
 }
 
 /** Public answers that a query chooses among; a quantile's number of choices follows from the records. */

@@ -224,11 +224,11 @@ export function cellCount(dimension: Dimension): number {
  * @throws AlthingError `query.invalid` naming each key that is wrong
  */
 export function parseQuerySpec(value: unknown): QuerySpec {
-	return parsedQuestion(value, querySpecSchema);
+	return parsedQuery(value, querySpecSchema);
 }
 
 /** A question checked against its schema. @throws AlthingError `query.invalid` naming each key that is wrong */
-export function parsedQuestion<T>(value: unknown, schema: z.ZodType<T>): T {
+export function parsedQuery<T>(value: unknown, schema: z.ZodType<T>): T {
 	const parsed = schema.safeParse(value);
 	if (parsed.success) return parsed.data;
 	const problems = explainIssues(schema, value, parsed.error).map((issue) => issueText(issue, "query"));

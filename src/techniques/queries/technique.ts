@@ -14,7 +14,7 @@ import {
 	statementOf,
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
-import { described, otherDescription } from "../../jobs/keys/describedRecords.ts";
+import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { aboveStatedCap, publicSizeOf } from "../../jobs/keys/recordCap.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
@@ -80,7 +80,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 	plan: ({ query }, who) => planQuery(query, who),
 	jobPlan: queryJobPlan,
 	unfit: (spec, own) =>
-		otherDescription(spec, own) ??
+		schemaMismatch(spec, own) ??
 		aboveStatedCap(
 			"query.maximumRecordsPerSite (--maximum-records)",
 			spec.query.maximumRecordsPerSite,

@@ -16,7 +16,7 @@ import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { appendsSums, usesAllRecords } from "./job/statisticsChoice.ts";
-import { isScreened, weighsAlike } from "./robustness/robustnessChoice.ts";
+import { validatesInputs, weighsAlike } from "./robustness/robustnessChoice.ts";
 
 const NEIGHBORS: Audience = {
 	kind: "role",
@@ -167,7 +167,7 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 	const isTrainer = model.kind === "trainer";
 	const clips = privacy.mechanism !== "none" && privacy.unit === "record";
 	const hasRule = robustness?.mode === "clear" || robustness?.mode === "secret_sharing";
-	const chargesEachDraw = hasRule || isScreened(spec);
+	const chargesEachDraw = hasRule || validatesInputs(spec);
 	return [
 		privacy.mechanism === "distributed_gaussian" &&
 			privacy.correlation !== "none" &&
@@ -197,9 +197,9 @@ function experimentalBecause(spec: ResolvedJobSpec): (string | false)[] {
 	return [
 		training.schedule === "gossip" && "Gossip is our own protocol and has had no independent review.",
 		aggregation.cohortSize !== undefined && OWN_COHORTS,
-		(isScreened(spec) || robustness?.mode === "secret_sharing") &&
+		(validatesInputs(spec) || robustness?.mode === "secret_sharing") &&
 			`Robustness mode ${robustness?.mode} is our own protocol and has had no independent review.`,
-		isScreened(spec) &&
+		validatesInputs(spec) &&
 			"In a round with a corrupt coordinator it limits only the length of the sum, not its direction.",
 		robustness?.mode === "bucketed" && "Robustness mode bucketed was retired because it reveals small sums.",
 		privacy.mechanism === "distributed_gaussian" &&

@@ -5,7 +5,7 @@
 
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
-import { otherDescription } from "../../jobs/keys/describedRecords.ts";
+import { schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import { inWords, modelSetting } from "../../jobs/results/presentation.ts";
@@ -29,16 +29,16 @@ import { usesAllRecords } from "./job/statisticsChoice.ts";
 import { levelCharged, requireNegligibleSlack, totalCharges, trainingCharges } from "./plan/charges.ts";
 import { trainingFootprint } from "./plan/footprint.ts";
 import { networkModel, roundPasses } from "./plan/opaque.ts";
-import { commonParameterCount, modelOf, noiseLevelOf, planHash, planTraining } from "./plan/plan.ts";
-import { requireScreeningRoom } from "./plan/projectionRoom.ts";
+import { globalParameterCount, modelOf, noiseLevelOf, planHash, planTraining } from "./plan/plan.ts";
+import { requireProjectionRoom } from "./plan/projectionRoom.ts";
 import { fitsPublicBatch } from "./plan/recordReach.ts";
 import type { SharedPlan, SharedRounds } from "./plan/sharedRounds.ts";
 import type { TrainingPlan } from "./plan/trainingPlan.ts";
 import { bufferOf } from "./release/bufferedRounds.ts";
 import { publicBytesOf } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, initialState } from "./release/globalState.ts";
-import { screeningRules } from "./release/robustUpdate.ts";
-import { isScreened, sharedChoiceOf } from "./robustness/robustnessChoice.ts";
+import { inputValidationRules } from "./release/robustUpdate.ts";
+import { sharedChoiceOf, validatesInputs } from "./robustness/robustnessChoice.ts";
 import { contributorsOf } from "./selection/cohort.ts";
 
 export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
@@ -75,7 +75,7 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 	const withoutSums = training.schedule === "gossip" || sharedChoiceOf(spec) !== undefined;
 	return {
 		rounds: training.rounds,
-		promise: promiseOf(spec),
+		promise: privacyGuaranteeOf(spec),
 		run: training.schedule === "gossip" ? "gossip" : withoutSums ? "training_on_shares" : "training",
 		sums: training.schedule === "gossip" || withoutSums ? "none" : training.schedule,
 		showsContributions: spec.robustness?.mode === "clear" || training.schedule === "gossip",
@@ -90,7 +90,7 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 		requireSafe: () => {
 			requireNoRetiredOptions(spec);
 			requireTokens(spec);
-			requireScreeningRoom(spec);
+			requireProjectionRoom(spec);
 		},
 		joinable: isJoinable(spec),
 		siteState: keepsLocalState(spec) ? "if_summed" : "none",
@@ -120,7 +120,7 @@ function isJoinable({ training, aggregation, privacy, robustness }: ResolvedJobS
 	);
 }
 
-function promiseOf({ privacy }: ResolvedJobSpec): PrivacyGuarantee | undefined {
+function privacyGuaranteeOf({ privacy }: ResolvedJobSpec): PrivacyGuarantee | undefined {
 	if (privacy.mechanism === "none") return undefined;
 	const { mechanism, epsilon, delta } = privacy;
 	const adaptive = mechanism === "distributed_gaussian" && privacy.noiseSchedule === "adaptive";
@@ -141,7 +141,7 @@ function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPla
 		footprintBytes: (facts) => trainingFootprint(spec, plan, facts),
 		messageBytes: Math.max(
 			packedSize(plan.length, plan.encoding.modulusBits),
-			Float32Array.BYTES_PER_ELEMENT * commonParameterCount(plan),
+			Float32Array.BYTES_PER_ELEMENT * globalParameterCount(plan),
 		),
 		passes: roundPasses(spec, plan),
 		mechanism: (round, charges) => mechanismOf(spec, plan, round, charges),
@@ -175,8 +175,8 @@ function sumPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan):
 		wrapProbability: plan.encoding.wrapProbability,
 		publicBytes: publicBytesOf(plan),
 		evaluationRing: plan.final && FINAL_RING,
-		...(isScreened(spec)
-			? { screening: (state: Uint8Array) => screeningRules(spec, plan, stateOf(state)) }
+		...(validatesInputs(spec)
+			? { screening: (state: Uint8Array) => inputValidationRules(spec, plan, stateOf(state)) }
 			: {}),
 	};
 }
@@ -209,7 +209,7 @@ function mechanismOf(
 }
 
 function unfit(spec: ResolvedJobSpec, own: OwnRecords): Unfit | undefined {
-	const other = otherDescription(spec, own);
+	const other = schemaMismatch(spec, own);
 	const rows = own.trainingRows + (usesAllRecords(spec) ? own.heldOutRows : 0);
 	if (other !== undefined || fitsPublicBatch(spec, rows)) return other;
 	return {

@@ -32,19 +32,24 @@ import type { AttachedTrainer } from "./local/attachedTrainer.ts";
 import { LocalTrainer } from "./local/contribution.ts";
 import { requireAnswers } from "./local/divergedModel.ts";
 import type { LocalData } from "./local/localData.ts";
-import { decodeLocalState, encodeLocalState, type LocalState, NEW_SITE } from "./local/localState.ts";
+import {
+	decodeLocalState,
+	encodeLocalState,
+	INITIAL_LOCAL_STATE,
+	type LocalState,
+} from "./local/localState.ts";
 import { reportLoss } from "./plan/lossReports.ts";
-import { commonParameterCount } from "./plan/plan.ts";
+import { globalParameterCount } from "./plan/plan.ts";
 import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/sharedRounds.ts";
 import type { TrainingPlan } from "./plan/trainingPlan.ts";
 import { finishContribution, withoutShares } from "./release/bufferedRounds.ts";
 import { encodePublicPart } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, encodeGlobalStateInto } from "./release/globalState.ts";
-import { largestErrorOf } from "./release/labelUnit.ts";
+import { maxErrorOf } from "./release/labelUnit.ts";
 import { applyRelease } from "./release/release.ts";
 import { siteNormBound } from "./release/robustUpdate.ts";
 import { sharedInputs, sharedResult } from "./release/sharedUpdate.ts";
-import { isScreened } from "./robustness/robustnessChoice.ts";
+import { validatesInputs } from "./robustness/robustnessChoice.ts";
 import type { LocalVectors } from "./robustness/shares/sharedRule.ts";
 
 type Job = LocalJob<ResolvedJobSpec, TrainingPlan>;
@@ -84,7 +89,7 @@ export function trainingWorkerTasks(
 		personalize: (job: Job, { rounds, state, own }: PersonalizeTask): Promise<LocalOutcome<Uint8Array>> =>
 			sites.use(job, open(job), async ({ siteTrainer }) => {
 				const { plan } = job;
-				const common = decodeGlobalState(state, commonParameterCount(plan));
+				const common = decodeGlobalState(state, globalParameterCount(plan));
 				return { result: encodeLocalState(await siteTrainer.finish(rounds, common, ownState(plan, own))) };
 			}),
 
@@ -92,8 +97,8 @@ export function trainingWorkerTasks(
 			{ spec, plan }: Job,
 			{ prepared, staleness, state }: WeighTask,
 		): Promise<LocalOutcome<WeighedContribution>> {
-			const common = decodeGlobalState(state, commonParameterCount(plan));
-			const normBound = isScreened(spec) ? siteNormBound(spec, common) : undefined;
+			const common = decodeGlobalState(state, globalParameterCount(plan));
+			const normBound = validatesInputs(spec) ? siteNormBound(spec, common) : undefined;
 			const result = finishContribution(plan, prepared, staleness, normBound);
 			return { result, transfer: [result.vector.buffer as ArrayBuffer] };
 		},
@@ -104,7 +109,7 @@ export function trainingWorkerTasks(
 		): Promise<LocalOutcome<AppliedSum>> {
 			const { spec, plan } = job;
 			if (isFinalEvaluation(spec.training, released.round)) return evaluated(job, before, released);
-			const state = decodeGlobalState(before, commonParameterCount(plan));
+			const state = decodeGlobalState(before, globalParameterCount(plan));
 			const { metrics, leftOut, ...applied } = applyRelease({ spec, plan, state, ...released, inPlace });
 			if (inPlace) releaseMemory(released.sum);
 			const after = inPlace ? encodeGlobalStateInto(before, applied.state) : encodeGlobalState(applied.state);
@@ -122,7 +127,7 @@ export function trainingWorkerTasks(
 			{ spec, plan }: Job,
 			{ state, opened, ...sent }: ShareUpdateTask,
 		): Promise<LocalOutcome<LocalVectors>> {
-			const common = decodeGlobalState(state, commonParameterCount(plan));
+			const common = decodeGlobalState(state, globalParameterCount(plan));
 			return { result: sharedInputs(spec, plan.onShares!, common, sent, opened.map(readResult)) };
 		},
 
@@ -131,7 +136,7 @@ export function trainingWorkerTasks(
 			{ round, state: before, opened }: ApplySharedTask,
 		): Promise<LocalOutcome<AppliedSum>> {
 			const { spec, plan } = job;
-			const state = decodeGlobalState(before, commonParameterCount(plan));
+			const state = decodeGlobalState(before, globalParameterCount(plan));
 			const result = sharedResult(spec, plan.onShares!, state, opened.map(readResult));
 			const survivors = plan.participants;
 			if (isFinalEvaluation(spec.training, round)) return evaluated(job, before, { ...result, survivors });
@@ -200,7 +205,7 @@ async function contribute(
 ): Promise<LocalOutcome<LocalContribution>> {
 	const { spec, plan } = job;
 	const { round, history, unsent, momentum } = task;
-	const state = decodeGlobalState(task.state, commonParameterCount(plan));
+	const state = decodeGlobalState(task.state, globalParameterCount(plan));
 	if (plan.model.tensors === undefined) await requireAnswers(trainer, state.parameters, spec);
 	const before = ownState(plan, task.own);
 	const streamed = passedFor(job, task.streamed, "round")?.round;
@@ -236,10 +241,12 @@ function evaluated(
 	state: Uint8Array,
 	opened: Pick<OpenedSum, "sum" | "survivors">,
 ): LocalOutcome<AppliedSum> {
-	const largestError = largestErrorOf(plan.model.task, spec.data.description);
+	const largestError = maxErrorOf(plan.model.task, spec.data.description);
 	return { result: { state, metrics: finalMetrics(plan.final!, opened, largestError) } };
 }
 
 function ownState({ parameterCount, shared }: TrainingPlan, own: Uint8Array | undefined): LocalState {
-	return own === undefined ? NEW_SITE : decodeLocalState(own, { parameterCount, sharedCount: shared.count });
+	return own === undefined
+		? INITIAL_LOCAL_STATE
+		: decodeLocalState(own, { parameterCount, sharedCount: shared.count });
 }

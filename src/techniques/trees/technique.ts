@@ -8,14 +8,14 @@ import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { described, otherDescription } from "../../jobs/keys/describedRecords.ts";
+import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { inWords, modelSetting } from "../../jobs/results/presentation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
-import { aloneForm } from "../training/central/technique.ts";
+import { centralForm } from "../training/central/technique.ts";
 import {
 	isFinalEvaluation,
 	protocolRounds,
@@ -79,7 +79,7 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	workerTasks: async (sites) => (await import("./workerTasks.ts")).treeWorkerTasks(sites),
 };
 
-export const centralTrees = aloneForm(
+export const centralTrees = centralForm(
 	trees,
 	treeJobSchema.extend({ technique: z.literal("differential_privacy") }),
 );
@@ -139,7 +139,7 @@ function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): Sum
 }
 
 function unfit(spec: ResolvedTreeJob, own: OwnRecords): Unfit | undefined {
-	const other = otherDescription(spec, own);
+	const other = schemaMismatch(spec, own);
 	if (other !== undefined || own.trainingRows <= spec.data.maximumRecordsPerSite) return other;
 	return {
 		code: "job.too_many_records",

@@ -6,7 +6,7 @@ import { passedFor } from "../../jobs/passes.ts";
 import type { SumTasks } from "../../jobs/sumRounds.ts";
 import { tableOf } from "./job/table.ts";
 import type { ResolvedTreeJob } from "./job/treeJob.ts";
-import { TreeSite } from "./rounds/treeParticipant.ts";
+import { TreeParticipant } from "./rounds/treeParticipant.ts";
 import type { TreePlan } from "./rounds/treePlan.ts";
 import { applySum, Contributor } from "./rounds/treeRound.ts";
 import { decodeTreeState } from "./state/treeState.ts";
@@ -15,7 +15,7 @@ type Job = LocalJob<ResolvedTreeJob, TreePlan>;
 
 async function open({ spec, plan, records }: Job) {
 	const table = tableOf(spec);
-	const site = records?.kind === "parts" ? new TreeSite(table, records) : undefined;
+	const site = records?.kind === "parts" ? new TreeParticipant(table, records) : undefined;
 	return { site, contributor: new Contributor(table, plan), bytes: site?.bytes ?? 0, close: async () => {} };
 }
 

@@ -9,7 +9,7 @@ import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import { tableOf } from "../../../src/techniques/trees/job/table.ts";
 import { type ResolvedTreeJob, TREE_KINDS } from "../../../src/techniques/trees/job/treeJob.ts";
 import { initialTreeState } from "../../../src/techniques/trees/rounds/schedule.ts";
-import { TreeSite } from "../../../src/techniques/trees/rounds/treeParticipant.ts";
+import { TreeParticipant } from "../../../src/techniques/trees/rounds/treeParticipant.ts";
 import { sumOf } from "../../../src/techniques/trees/state/step.ts";
 import { decodeTreeState, encodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
 import { BEACON, treeJob } from "../../src/techniques/trees/training/treeJobs.ts";
@@ -57,7 +57,7 @@ describe("a job for tables on records that are read in passes", () => {
 		);
 		const { state } = trainTrees(spec, [held]);
 		expect(await streamOf(spec).sums(2, state)).toEqual(
-			new TreeSite(tableOf(spec), held).sums(2, decodeTreeState(state)),
+			new TreeParticipant(tableOf(spec), held).sums(2, decodeTreeState(state)),
 		);
 	});
 

@@ -12,7 +12,7 @@ import { type LocalUpdate, trainLocally } from "../../../src/learning/localTrain
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import type { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { NEW_SITE } from "../../../src/techniques/training/local/localState.ts";
+import { INITIAL_LOCAL_STATE } from "../../../src/techniques/training/local/localState.ts";
 import { epochsStart, plainSteps } from "../../../src/techniques/training/local/localSteps.ts";
 import {
 	roundsAPass,
@@ -219,7 +219,9 @@ describe("a job's stream", () => {
 			const { stream, state, spec, passes } = opened(job);
 			const plan = planTraining(spec, WHO);
 			const own =
-				training.algorithm === "scaffold" ? { controlVariate: variate(plan.shared.count) } : NEW_SITE;
+				training.algorithm === "scaffold"
+					? { controlVariate: variate(plan.shared.count) }
+					: INITIAL_LOCAL_STATE;
 			const trainer = await createTrainer({ model: plan.model });
 			const { start, rule } = epochsStart({ spec, plan }, 1, state, own);
 			const expected = await trainLocally(trainer, start, train, rule);
@@ -250,7 +252,7 @@ describe("a job's stream", () => {
 		const { state, spec, lossBound } = opened(job);
 		const plan = planTraining(spec, WHO);
 		const trainer = await createTrainer({ model: plan.model });
-		const { start, rule } = epochsStart({ spec, plan }, 0, state, NEW_SITE);
+		const { start, rule } = epochsStart({ spec, plan }, 0, state, INITIAL_LOCAL_STATE);
 		const reference = await trainLocally(trainer, start, train, rule, seededBytesForTests(1));
 		const accuracy = async ({ delta }: LocalUpdate) => {
 			const { correct, examples } = await trainer.evaluate(

@@ -14,7 +14,7 @@ import {
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { MAX_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
-import type { MpcWorkerTasks, SiteInputs } from "../../../../src/techniques/mpc/workerTasks.ts";
+import type { LocalInputs, MpcWorkerTasks } from "../../../../src/techniques/mpc/workerTasks.ts";
 import { createWorkerPool, type WorkerPool } from "../../../workers/workerPool.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";
@@ -23,7 +23,7 @@ import type { ComputingSetting, PartyAnswer, PartyTask } from "./partyWorker.ts"
 
 /** This party's inputs to a stage. Noise is drawn and charged once, however many attempts the stage takes. */
 interface Shared {
-	readonly inputs: SiteInputs;
+	readonly inputs: LocalInputs;
 	/** The ledger's attempt number; undefined if there was no charge. */
 	readonly attempt: number | undefined;
 }

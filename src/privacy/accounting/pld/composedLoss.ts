@@ -5,7 +5,7 @@
 
 import { decreasingRoot } from "../numerics/root.ts";
 import { convolved, type Tilted } from "./convolution.ts";
-import { type ComposedPart, Cumulants, leastOverScale } from "./cumulants.ts";
+import { type ComposedPart, Cumulants, minimizeOverScale } from "./cumulants.ts";
 import { lowTails, SpectralTail } from "./fewFrequencies.ts";
 
 /** Limits on the cost and accuracy of the computation. */
@@ -83,12 +83,12 @@ export function boundsOnGrid(
 	let saddle: number;
 	if ("delta" in query) {
 		logDelta = Math.log(query.delta);
-		const best = leastOverScale((t) => (cumulants.at(t) - logDelta) / t, 1);
+		const best = minimizeOverScale((t) => (cumulants.at(t) - logDelta) / t, 1);
 		epsilonGuess = Math.max(0, best.value);
 		saddle = best.t;
 	} else {
 		epsilonGuess = query.epsilon;
-		const best = leastOverScale((t) => cumulants.at(t) - t * epsilonGuess, 1);
+		const best = minimizeOverScale((t) => cumulants.at(t) - t * epsilonGuess, 1);
 		saddle = best.t;
 		if (best.value < NEVER) {
 			// Epsilon is near or beyond the maximum finite loss, so the Chernoff bound suffices.
@@ -110,7 +110,7 @@ export function boundsOnGrid(
 			logDelta = Math.log(answer.upper) - 1;
 		}
 		const epsilon = epsilonGuess;
-		saddle = leastOverScale((t) => cumulants.at(t) - t * epsilon, saddle).t;
+		saddle = minimizeOverScale((t) => cumulants.at(t) - t * epsilon, saddle).t;
 	}
 
 	/** Runs one transform, tilted by at most `saddle`, for an answer expected near `epsilon` and e^logDelta. */
@@ -120,7 +120,7 @@ export function boundsOnGrid(
 		saddle: number,
 	): (Answer & { readonly noise: number }) | { readonly tooLarge: number } {
 		const logTail = logDelta + Math.log(tailShare);
-		const untiltedTop = leastOverScale((t) => (cumulants.at(t) - logTail) / t, saddle).value;
+		const untiltedTop = minimizeOverScale((t) => (cumulants.at(t) - logTail) / t, saddle).value;
 		// Find the smallest tilt that lifts the answer above the transform's rounding error.
 		const wanted = Math.log(NOISE_SHARE / 10) + logDelta - Math.log(rounding);
 		let tilt = 0;
@@ -135,8 +135,8 @@ export function boundsOnGrid(
 		const logCut = Math.min(-20, logTail + tilt * epsilon - logScale);
 		const step = Math.max(saddle, 1);
 		const here = cumulants.at(tilt);
-		const lowest = leastOverScale((s) => (cumulants.at(tilt - s) - here - logCut) / s, step);
-		const highest = leastOverScale((s) => (cumulants.at(tilt + s) - here - logCut) / s, step);
+		const lowest = minimizeOverScale((s) => (cumulants.at(tilt - s) - here - logCut) / s, step);
+		const highest = minimizeOverScale((s) => (cumulants.at(tilt + s) - here - logCut) / s, step);
 		const top = Math.max(untiltedTop, highest.value, epsilon + 4 * spacing);
 		const bottom = Math.min(-lowest.value, epsilon - 0.5 * (top - epsilon));
 		const firstIndex = Math.floor((bottom - offset) / spacing) - 2;

@@ -86,7 +86,10 @@ function sumOfTerms(loss: Float64Array, logMass: Float64Array, tilt: number, lar
  * Approximately minimizes a unimodal function of t > 0 with shrinking steps in log t from `start`. Any t
  * gives a valid Chernoff bound, so the search need not be exact.
  */
-export function leastOverScale(valueAt: (t: number) => number, start: number): { t: number; value: number } {
+export function minimizeOverScale(
+	valueAt: (t: number) => number,
+	start: number,
+): { t: number; value: number } {
 	let logT = Math.log(start);
 	let value = valueAt(start);
 	const probe = (candidate: number): boolean => {

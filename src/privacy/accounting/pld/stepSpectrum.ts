@@ -3,7 +3,7 @@
  * Computing an epsilon then requires only the lowest frequencies, raised to the count.
  */
 import { roundingOf } from "./composedLoss.ts";
-import { Cumulants, leastOverScale } from "./cumulants.ts";
+import { Cumulants, minimizeOverScale } from "./cumulants.ts";
 import type { GridDistribution } from "./discretize.ts";
 import { inverses, reversed } from "./fewFrequencies.ts";
 import { type Complexes, fftOf, folded } from "./fft.ts";
@@ -59,7 +59,7 @@ export function stepSpectrum(
 	const cumulants = new Cumulants([{ distribution: step, offset: 0, count: maxCount }], spacing);
 	// Chernoff bounds. With fewer steps, the cumulant is between 0 and its value at the maximum count.
 	const reach = (sign: number) =>
-		leastOverScale((t) => (Math.max(0, cumulants.at(sign * t)) - logTail) / t, 1).value / spacing;
+		minimizeOverScale((t) => (Math.max(0, cumulants.at(sign * t)) - logTail) / t, 1).value / spacing;
 	const firstIndex = -Math.ceil(reach(-1));
 	const size = 2 ** Math.ceil(Math.log2(reach(1) - firstIndex + 2));
 	if (!(size <= MAX_POINTS)) return undefined;

@@ -13,7 +13,7 @@ import { MATRIX_SCALE } from "./gradient.ts";
 /** Both organizations step at once and share the constant, so a full Newton step would overshoot twofold. */
 const DAMPING = 0.5;
 /** A column that its predecessors explain up to ten steps of the fixed-point grid gets no coefficient. */
-const SMALLEST_VARIANCE = (10 / MATRIX_SCALE) ** 2;
+const MIN_VARIANCE = (10 / MATRIX_SCALE) ** 2;
 
 /**
  * The matrix that turns this organization's gradient into its step.
@@ -49,7 +49,7 @@ function gramOf(features: Float64Array, columns: number): Float64Array {
 /** The sweep operator (Goodnight 1979). Sweeping every column gives a generalized inverse, in place. */
 function sweep(matrix: Float64Array, size: number, column: number): void {
 	const pivot = matrix[column * size + column]!;
-	const factor = pivot > SMALLEST_VARIANCE ? 1 / pivot : 0;
+	const factor = pivot > MIN_VARIANCE ? 1 / pivot : 0;
 	const pivotRow = matrix.subarray(column * size, (column + 1) * size);
 	pivotRow[column] = 1;
 	for (let j = 0; j < size; j++) pivotRow[j]! *= factor;

@@ -20,7 +20,7 @@ const CONVERGED_BELOW = 0.02;
 /** The averaged steps must pass over the records this often. */
 const AVERAGED_PASSES = 2;
 /** Residuals must span this many steps of their fixed-point grid. */
-const SMALLEST_ERROR = 16 / VECTOR_SCALE;
+const MIN_ERROR = 16 / VECTOR_SCALE;
 
 /** @param learned the result of `EncryptedParty.open` in the last stage */
 export function resultOf(spec: EncryptedJob, learned: Uint8Array): object {
@@ -132,7 +132,7 @@ function lowResolution({ model }: EncryptedJob, { evaluation }: Part): AnswerWar
 	return (
 		model.kind === "linear_regression" &&
 		evaluation !== undefined &&
-		evaluation.together < SMALLEST_ERROR && {
+		evaluation.together < MIN_ERROR && {
 			code: "fit.low_resolution",
 			message:
 				"The residuals are so small against the label's bounds that rounding may distort the coefficients. Narrow the label's bounds in the schema.",

@@ -6,7 +6,7 @@ import { z } from "zod";
 import { sumScale } from "../../queries/localVector.ts";
 import type { QueryRecords } from "../../queries/records.ts";
 import { boundsSchema, columnName } from "../../queries/spec.ts";
-import { capOf, FINE_STEPS, type GroupLimits, STEPS, siteGroups } from "../programs/common/recordGroups.ts";
+import { capOf, FINE_STEPS, type GroupLimits, localGroups, STEPS } from "../programs/common/recordGroups.ts";
 
 /** `compared: { measure: records }`, or these measures of a column's values. */
 export function comparedSchema<const Names extends readonly [string, ...string[]]>(...ofColumn: Names) {
@@ -37,13 +37,13 @@ export const TOTAL_BITS = 53;
  * positive for every nonempty group, so 0 ranks last.
  * @throws AlthingError `query.*`, about columns only
  */
-export function siteTotals(
+export function localTotals(
 	records: QueryRecords,
-	question: Parameters<typeof siteGroups>[1] & Pick<GroupLimits, "maximumRecordsPerSite">,
+	question: Parameters<typeof localGroups>[1] & Pick<GroupLimits, "maximumRecordsPerSite">,
 	summed: { readonly column: string; readonly bounds: [number, number] } | undefined,
 ): { readonly records: Float64Array; readonly totals: Float64Array } {
 	const measure = summed && { ...summed, centre: 0, halfWidth: sumScale(summed) };
-	const { records: counts, deviations, deviationsRest } = siteGroups(records, question, measure);
+	const { records: counts, deviations, deviationsRest } = localGroups(records, question, measure);
 	const offset = 1 + capOf(question) * STEPS;
 	// The sum is rounded once, not value by value, so that equal sums of different values tie.
 	const totals = deviations.map(

@@ -24,11 +24,11 @@ export interface GarbledProgram<Choice extends { readonly name: string } = { rea
 	/** Everything that the circuit opens about records, for the job's disclosure statement. */
 	revealed(choice: Choice): readonly Revealed[];
 	/** Returns the result for users, as plain data. */
-	result(choice: Choice, told: Told): object;
+	result(choice: Choice, told: CircuitOutputs): object;
 }
 
 /** The outputs of a circuit. */
-interface Told {
+interface CircuitOutputs {
 	/** One nonnegative integer per lane, by output name. */
 	readonly outputs: Readonly<Record<string, readonly bigint[]>>;
 	/** The contributors' peer IDs, by party index. */

@@ -5,7 +5,7 @@ import { hashKey } from "../../../../crypto/psi/keyHash.ts";
 import { csvLine } from "../../../csv.ts";
 import { comparedKeys, shownKey } from "../../../data/keys/keyForms.ts";
 import { passOf } from "../../../data/keys/passes.ts";
-import { type KeyHashing, listedPairs, recordsByPlace } from "./keyList.ts";
+import { type KeyHashing, listedPairs, recordsByIndex } from "./keyList.ts";
 import { Partitions, wordsOf } from "./partitions.ts";
 import { PlaceBits } from "./placeBits.ts";
 import { SortedLines } from "./sortedLines.ts";
@@ -34,7 +34,7 @@ export async function* commonRecords(directory: string, common: PlaceBits): Asyn
 		expected: await listedPairs(directory),
 	});
 	const entry = new Uint32Array(SORTED_WORDS + 1);
-	for await (const { place, record, hash } of recordsByPlace(directory)) {
+	for await (const { place, record, hash } of recordsByIndex(directory)) {
 		if (!common.has(place)) continue;
 		for (let word = 0; word < SORTED_WORDS; word++) entry[word] = hash[word] as number;
 		entry[SORTED_WORDS] = record;

@@ -254,7 +254,7 @@ export async function listedPairs(directory: string): Promise<number> {
 }
 
 /** Records that have a key of the list, with its place and its hash, in the order of places. */
-export async function* recordsByPlace(directory: string): AsyncIterable<{
+export async function* recordsByIndex(directory: string): AsyncIterable<{
 	readonly place: number;
 	readonly record: number;
 	/** Valid until the next one is asked for. */

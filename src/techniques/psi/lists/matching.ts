@@ -14,7 +14,7 @@ type Chunks = AsyncIterable<Uint8Array>;
  * @property directory for temporary files
  * @property keys an upper bound on each list's length
  */
-export async function matchedPlaces(
+export async function matchedIndices(
 	own: Chunks,
 	others: Chunks,
 	{ directory, keys }: { readonly directory: string; readonly keys: number },

@@ -78,7 +78,7 @@ export class Partitions {
 			const entries = new Uint32Array(written.length / WORD_BYTES + filled);
 			new Uint8Array(entries.buffer).set(written);
 			entries.set(buffer.subarray(0, filled), written.length / WORD_BYTES);
-			yield { entries, order: sortedPlaces(entries, this.#words, this.#sortedWords) };
+			yield { entries, order: sortedIndices(entries, this.#words, this.#sortedWords) };
 		}
 	}
 
@@ -96,7 +96,7 @@ export class Partitions {
 	}
 }
 
-function sortedPlaces(entries: Uint32Array, words: number, sortedWords: number): Uint32Array {
+function sortedIndices(entries: Uint32Array, words: number, sortedWords: number): Uint32Array {
 	const count = entries.length / words;
 	if (count > MAX_PART_ENTRIES)
 		throw new AlthingError(

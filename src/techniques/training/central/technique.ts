@@ -28,7 +28,7 @@ export interface Federated extends Specification, Partial<Record<(typeof OF_OTHE
 }
 
 /** The default robustness is not filled in, because there are no other participants. */
-export const centralTraining = aloneForm(
+export const centralTraining = centralForm(
 	{ ...training, resolved: described },
 	jobSpecSchema.extend({ technique: z.literal(NAME) }),
 );
@@ -37,7 +37,7 @@ export const centralTraining = aloneForm(
  * Derives the single-organization form of a `federated_learning` technique.
  * @param schema the technique's schema with the name replaced
  */
-export function aloneForm<Submitted extends Federated, Resolved extends Submitted, Plan>(
+export function centralForm<Submitted extends Federated, Resolved extends Submitted, Plan>(
 	together: Technique<Submitted, Resolved, Plan>,
 	schema: z.ZodType<Federated>,
 ): Technique<Federated, Federated, Plan> {

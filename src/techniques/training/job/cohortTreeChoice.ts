@@ -12,7 +12,7 @@ export interface RoundKeys extends Pick<JobSpec, "selection" | "robustness"> {
  * Returns the size of the largest cohort when the participants are split evenly into cohorts of at least
  * `cohortSize`; undefined if there are too few for two cohorts.
  */
-export function largestCohort(participants: number, cohortSize: number): number | undefined {
+export function maxCohortSize(participants: number, cohortSize: number): number | undefined {
 	const count = Math.floor(participants / cohortSize);
 	return count < 2 ? undefined : Math.ceil(participants / count);
 }

@@ -54,7 +54,7 @@ const SHOWN = new Set(["trainer.late", "trainer.not_clipped"]);
 /** Code of the one error that stands for every failure of the process in a job that protects records. */
 export const NO_ANSWER = "trainer.no_answer";
 /** Relative tolerance for rounding in a sum of metrics that are all at their bound. */
-const FIGURE_ROUNDING = 1e-6;
+const METRIC_ROUNDING = 1e-6;
 /** Gradients are clipped slightly below the bound, to allow for the error of float32 norms. */
 const CLIPPED_TO = 1 - 2 ** -16;
 /** Automatic clipping scales gradients of at least this length to the norm. */
@@ -325,7 +325,7 @@ function numbersOf({ features }: Batch): Uint32Array {
 /** @throws AlthingError `trainer.bad_answer` */
 function countIn({ facts }: TrainerMessage, name: string, most = Number.MAX_SAFE_INTEGER): number {
 	const count = facts[name];
-	if (typeof count === "number" && count >= 0 && count <= most * (1 + FIGURE_ROUNDING))
+	if (typeof count === "number" && count >= 0 && count <= most * (1 + METRIC_ROUNDING))
 		return Math.min(count, most);
 	throw badAnswer(`"${name}" must be a number from 0 to ${most}`);
 }

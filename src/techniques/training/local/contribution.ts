@@ -25,21 +25,21 @@ import { METRICS, type RoundNoise } from "../plan/trainingPlan.ts";
 import { encodePublicPart } from "../release/clearUpdate.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { errorOf } from "../release/labelUnit.ts";
-import { putFigures, withinRoom } from "../release/metricPacking.ts";
+import { putMetrics, withinRoom } from "../release/metricPacking.ts";
 import { robustUpdate } from "../release/robustUpdate.ts";
 import { roundCompression } from "../release/roundCompression.ts";
 import { clearChoiceOf } from "../robustness/robustnessChoice.ts";
 import type { OwnLoop } from "./attachedTrainer.ts";
 import type { LocalData } from "./localData.ts";
-import { type LocalState, NEW_SITE } from "./localState.ts";
-import { modelHere, plainSteps, type Site, siteSteps } from "./localSteps.ts";
+import { INITIAL_LOCAL_STATE, type LocalState } from "./localState.ts";
+import { type LocalContext, modelHere, plainSteps, runLocalSteps } from "./localSteps.ts";
 import { finishedPersonal, personalRound } from "./personalModel.ts";
 import {
 	clientUpdate,
 	type LocalNoise,
 	type LocalUpdate,
 	privateLocalUpdate,
-	type RoundSite,
+	type RoundContext,
 	recordUpdate,
 	unprotectedUpdate,
 } from "./updates.ts";
@@ -81,7 +81,7 @@ export class LocalTrainer {
 	readonly #spec: ResolvedJobSpec;
 	readonly #plan: TrainingPlan;
 	readonly #data: LocalData;
-	readonly #site: Site;
+	readonly #site: LocalContext;
 	readonly #roundingWords: FillWords;
 	readonly #samplers = new Map<number, GaussianSampler>();
 	readonly #localNoise: LocalNoise | undefined;
@@ -103,8 +103,8 @@ export class LocalTrainer {
 		readonly slots?: Uint32Array | undefined;
 		/** Randomness for stochastic rounding. Defaults to the system's generator; tests may seed it. */
 		readonly roundingWords?: FillWords;
-		/** See {@link Site}. */
-		readonly random?: Site["random"];
+		/** See {@link LocalContext}. */
+		readonly random?: LocalContext["random"];
 	}) {
 		const { spec, plan, data } = input;
 		this.#spec = spec;
@@ -153,7 +153,7 @@ export class LocalTrainer {
 		const { publicValues } = this.#plan;
 		const compressed =
 			compression === undefined ? undefined : roundCompression(compression, state.compression, round);
-		const own = memory.own ?? NEW_SITE;
+		const own = memory.own ?? INITIAL_LOCAL_STATE;
 		const site = { ...this.#site, compression: compressed, unsent: memory.unsent, own, streamed };
 		const { update, weights, ...rest } = await this.#update(site, round, state, memory);
 		const evaluates = round % evaluateEveryRounds === 0;
@@ -175,7 +175,7 @@ export class LocalTrainer {
 			roundStochastically(values, encoding.scale, this.#roundingWords);
 			encodeWithGaussian(values, { ...encoding, scale: 1 }, share, encoded);
 		}
-		putFigures(this.#plan, metrics, weights, this.#evaluationNoise(noise), vector);
+		putMetrics(this.#plan, metrics, weights, this.#evaluationNoise(noise), vector);
 		const { heldOut } = this.#data;
 		return {
 			vector,
@@ -194,7 +194,7 @@ export class LocalTrainer {
 	async evaluate(
 		round: number,
 		state: GlobalState,
-		own: LocalState = NEW_SITE,
+		own: LocalState = INITIAL_LOCAL_STATE,
 		streamed?: StreamedRound,
 	): Promise<Evaluation> {
 		if (streamed?.evaluation !== undefined) return streamed.evaluation;
@@ -221,7 +221,13 @@ export class LocalTrainer {
 		streamed?: StreamedRound,
 	): Promise<{ readonly parameters: Float32Array; readonly metrics: Readonly<Record<string, number>> }> {
 		const { training, aggregation } = this.#spec;
-		const site = { ...this.#site, compression: undefined, unsent: undefined, own: NEW_SITE, streamed };
+		const site = {
+			...this.#site,
+			compression: undefined,
+			unsent: undefined,
+			own: INITIAL_LOCAL_STATE,
+			streamed,
+		};
 		const { update, weights } = await this.#siteUpdate(site, round, state);
 		// Without privacy, the update is scaled by the participant's weight. Gossip averages equally, so undo
 		// that.
@@ -234,7 +240,7 @@ export class LocalTrainer {
 		});
 		if (round % training.evaluateEveryRounds !== 0) return { parameters, metrics: {} };
 		const { model } = this.#plan;
-		const { lossSum, correct, examples } = await this.evaluate(round, state, NEW_SITE, streamed);
+		const { lossSum, correct, examples } = await this.evaluate(round, state, INITIAL_LOCAL_STATE, streamed);
 		if (examples === 0) return { parameters, metrics: {} };
 		const loss = lossSum / examples;
 		const score = correct / examples;
@@ -253,14 +259,14 @@ export class LocalTrainer {
 		if (choice?.rule !== "trust_score") return;
 		this.#root ??= rootDataOf(choice, this.#spec.data.description);
 		const site = { ...this.#site, train: this.#root };
-		const { direction } = await siteSteps(site, round, state, NEW_SITE, plainSteps(site));
+		const { direction } = await runLocalSteps(site, round, state, INITIAL_LOCAL_STATE, plainSteps(site));
 		const { length } = this.#plan.whole;
 		direction.read(0, values.subarray(length, length + direction.length));
 	}
 
 	/** Computes the round's update in real units. */
 	async #update(
-		site: RoundSite,
+		site: RoundContext,
 		round: number,
 		state: GlobalState,
 		{ history, momentum }: Memory,
@@ -293,7 +299,7 @@ export class LocalTrainer {
 		};
 	}
 
-	#siteUpdate(site: RoundSite, round: number, state: GlobalState): Promise<LocalUpdate> {
+	#siteUpdate(site: RoundContext, round: number, state: GlobalState): Promise<LocalUpdate> {
 		const { privacy } = this.#spec;
 		switch (privacy.mechanism) {
 			case "none":

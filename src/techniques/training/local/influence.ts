@@ -14,7 +14,7 @@ const LEFT_OUT = 3;
 /** Tolerance for float32 sums. */
 const ROUNDING = 1e-3;
 /** Tolerance for sums of metrics, which a half-precision model rounds differently in each batch. */
-const FIGURES_ROUNDING = 0.1;
+const METRICS_ROUNDING = 0.1;
 /** A clipping norm that no real gradient reaches. */
 const UNREACHED = 1e9;
 /** Randomness such as dropout does not change a norm by this factor, but a mean over several records does. */
@@ -93,29 +93,29 @@ export async function requireSameSums(
  * and one to the correct answers. For `trainer check` only: in a job, the refusal would depend on the records.
  * @throws AlthingError `trainer.bad_answer`, `trainer.not_clipped`, `trainer.away`, `trainer.silent`
  */
-export async function requireBoundedFigures(
+export async function requireBoundedMetrics(
 	ask: Ask,
 	parameters: Float32Array,
 	records: Uint32Array,
 	lossBound: number,
 ): Promise<void> {
 	const chosen = records.slice(0, MAX_RECORDS);
-	const figuresOf = async (some: Uint32Array) => {
+	const testMetricsOf = async (some: Uint32Array) => {
 		const facts = { kind: "evaluate", bound: lossBound, steady: true };
 		const { lossSum, correct, failed } = (await ask({ facts, arrays: { parameters, records: some } })).facts;
 		if (typeof lossSum !== "number" || typeof correct !== "number")
 			throw new AlthingError("trainer.bad_answer", "the trainer's evaluation lacks lossSum or correct");
 		return { shares: [lossSum / lossBound, correct], failed };
 	};
-	const all = await figuresOf(chosen);
+	const all = await testMetricsOf(chosen);
 	if (all.failed === chosen.length)
 		throw new AlthingError(
 			"trainer.bad_answer",
 			`the trainer fails on each of its first ${chosen.length} records: its output says where`,
 		);
 	for (let left = 0; left < Math.min(LEFT_OUT, chosen.length - 1); left++) {
-		const others = await figuresOf(chosen.filter((_, index) => index !== left));
-		if (all.shares.every((share, i) => Math.abs(share - others.shares[i]! - 0.5) <= 0.5 + FIGURES_ROUNDING))
+		const others = await testMetricsOf(chosen.filter((_, index) => index !== left));
+		if (all.shares.every((share, i) => Math.abs(share - others.shares[i]! - 0.5) <= 0.5 + METRICS_ROUNDING))
 			continue;
 		throw new AlthingError(
 			"trainer.not_clipped",

@@ -18,7 +18,7 @@ import {
 } from "../../../learning/littleEndian.ts";
 
 /** Exact metrics on the participant's own test set, visible only to its organization. */
-interface EvaluationFigures {
+interface LocalTestMetrics {
 	/** The mean loss, with each record's loss bounded as in the job's evaluations. */
 	readonly loss: number;
 	/** In [0, 1]; 0 for a regression. */
@@ -31,9 +31,9 @@ export interface PersonalEvaluation {
 	/** The number of rounds that the global model had been trained for. */
 	readonly rounds: number;
 	readonly records: number;
-	readonly personal: EvaluationFigures;
+	readonly personal: LocalTestMetrics;
 	/** Present if there is one global model that is complete without personal layers. */
-	readonly common?: EvaluationFigures | undefined;
+	readonly common?: LocalTestMetrics | undefined;
 }
 
 export interface LocalState {
@@ -49,7 +49,7 @@ export interface LocalState {
 }
 
 /** The state of a participant that has not contributed yet. */
-export const NEW_SITE: LocalState = {};
+export const INITIAL_LOCAL_STATE: LocalState = {};
 
 export function encodeLocalState({ parameters, controlVariate, ...rest }: LocalState): Uint8Array {
 	return encodeCanonical({

@@ -29,7 +29,7 @@ import type { OwnLoop } from "./attachedTrainer.ts";
 import type { LocalState } from "./localState.ts";
 
 /** The inputs from which a participant computes its updates. */
-export interface Site {
+export interface LocalContext {
 	readonly spec: ResolvedJobSpec;
 	readonly plan: TrainingPlan;
 	readonly train: Dataset;
@@ -70,13 +70,13 @@ export interface ModelHere {
  * arXiv:2006.04088), with its personal layers merged in.
  */
 export async function modelHere(
-	site: Site,
+	site: LocalContext,
 	round: number,
 	state: GlobalState,
 	own: LocalState,
 ): Promise<ModelHere> {
 	const { spec, plan } = site;
-	const models = commonModels(plan, state);
+	const models = globalModels(plan, state);
 	const phase = clusterPhase(spec.personalization, spec.training, round);
 	let cluster = 0;
 	if (phase === "parting" || phase === "apart") {
@@ -97,7 +97,7 @@ export interface ModelCounts {
 
 /** Returns each model's mean loss on the training set. */
 async function meanLosses(
-	{ plan, train, trainer }: Site,
+	{ plan, train, trainer }: LocalContext,
 	models: readonly Float32Array[],
 ): Promise<number[]> {
 	const losses: number[] = [];
@@ -107,7 +107,7 @@ async function meanLosses(
 }
 
 /** Returns the global models as views of the state's parameters. */
-export function commonModels(
+export function globalModels(
 	{ whole, parameterCount }: ModelCounts,
 	{ parameters }: Pick<GlobalState, "parameters">,
 ): Float32Array[] {
@@ -124,8 +124,8 @@ export type LocalTraining = (start: Float32Array, rule: DescentRule) => Promise<
  * @param train {@link plainSteps} or DP-SGD
  * @throws AlthingError `learning.*`; `learning.not_finite` if training diverges
  */
-export async function siteSteps(
-	site: Site,
+export async function runLocalSteps(
+	site: LocalContext,
 	round: number,
 	state: GlobalState,
 	own: LocalState,
@@ -173,8 +173,8 @@ export async function siteSteps(
  * Sends the models' losses in the first coordinates instead of an update. The sum reveals their mean over the
  * participants.
  */
-async function measuredLosses(site: Site, state: GlobalState, own: LocalState): Promise<LocalSteps> {
-	const losses = await meanLosses(site, commonModels(site.plan, state));
+async function measuredLosses(site: LocalContext, state: GlobalState, own: LocalState): Promise<LocalSteps> {
+	const losses = await meanLosses(site, globalModels(site.plan, state));
 	const mean = losses.reduce((sum, loss) => sum + loss, 0) / losses.length;
 	const direction = new Float64Array(site.plan.whole.clusters * site.plan.shared.count);
 	direction.set(losses.map((loss) => (loss - mean) * LOSS_UNIT));
@@ -182,7 +182,7 @@ async function measuredLosses(site: Site, state: GlobalState, own: LocalState): 
 }
 
 /** Local epochs without noise. For a streamed dataset they have already run, from {@link epochsStart}. */
-export function plainSteps(site: Site): LocalTraining {
+export function plainSteps(site: LocalContext): LocalTraining {
 	const { spec } = site;
 	const trained = site.streamed?.trained;
 	if (trained !== undefined) {
@@ -198,7 +198,7 @@ export function plainSteps(site: Site): LocalTraining {
 
 /** Runs local epochs, using the model's own loop if it has one and the steps are plain SGD. */
 export function epochsFrom(
-	{ train, trainer, ownLoop, random }: Site,
+	{ train, trainer, ownLoop, random }: LocalContext,
 	start: Float32Array,
 	plan: LocalTrainingPlan,
 ): Promise<LocalUpdate> {
@@ -209,16 +209,16 @@ export function epochsFrom(
 }
 
 /**
- * Returns the start and the rule that {@link siteSteps} would pass to `train`, for a participant without
+ * Returns the start and the rule that {@link runLocalSteps} would pass to `train`, for a participant without
  * personal layers.
  */
 export function epochsStart(
-	{ spec, plan }: Pick<Site, "spec" | "plan">,
+	{ spec, plan }: Pick<LocalContext, "spec" | "plan">,
 	round: number,
 	state: GlobalState,
 	own: LocalState,
 ): { readonly start: Float32Array; readonly rule: ReturnType<typeof localStepsOf> & DescentRule } {
-	const start = commonModels(plan, state)[0]!;
+	const start = globalModels(plan, state)[0]!;
 	const rule = localStepsOf(spec.training, round, start);
 	if (spec.training.algorithm !== "scaffold") return { start, rule };
 	return { start, rule: { ...rule, correction: controls(plan, state, own).correction } };
@@ -231,7 +231,7 @@ interface LocallyTrained {
 
 /** Runs local steps. FedRep trains the personal layers first, then the shared ones. */
 async function localUpdate(
-	{ spec, plan, train, trainer, random }: Site,
+	{ spec, plan, train, trainer, random }: LocalContext,
 	{ parameters }: ModelHere,
 	rule: DescentRule,
 	local: LocalTraining,
@@ -256,7 +256,7 @@ async function localUpdate(
  * appended to it, so both are clipped together.
  */
 async function controlledSteps(
-	site: Site,
+	site: LocalContext,
 	state: GlobalState,
 	own: LocalState,
 	here: ModelHere,
@@ -301,12 +301,17 @@ function controls({ shared }: Pick<TrainingPlan, "shared">, state: GlobalState, 
 }
 
 /** Returns the local state with the trained personal layers, if the job has any. */
-function keptLayers({ plan }: Site, own: LocalState, { start, update }: LocallyTrained): LocalState {
+function keptLayers({ plan }: LocalContext, own: LocalState, { start, update }: LocallyTrained): LocalState {
 	return plan.shared.count < plan.parameterCount ? { ...own, parameters: moved(start, update.delta) } : own;
 }
 
 /** Wraps steps whose local state does not depend on how the vector is clipped. */
-function ofOneModel({ plan }: Site, { cluster }: ModelHere, own: LocalState, direction: Values): LocalSteps {
+function ofOneModel(
+	{ plan }: LocalContext,
+	{ cluster }: ModelHere,
+	own: LocalState,
+	direction: Values,
+): LocalSteps {
 	const { shared, whole } = plan;
 	const after = whole.clusters > 1 ? { ...own, cluster } : own;
 	const values = shared.count === shared.of ? direction : valuesOf(takeShared(shared, allOf(direction)));

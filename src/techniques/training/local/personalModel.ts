@@ -11,7 +11,7 @@ import { type SharedParameters, withOwn } from "../job/sharedParameters.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { errorOf } from "../release/labelUnit.ts";
 import type { LocalState, PersonalEvaluation } from "./localState.ts";
-import { commonModels, epochsFrom, type ModelCounts, modelHere, type Site } from "./localSteps.ts";
+import { epochsFrom, globalModels, type LocalContext, type ModelCounts, modelHere } from "./localSteps.ts";
 
 /** The training settings of a personal model. */
 interface PersonalSteps {
@@ -26,7 +26,7 @@ interface PersonalSteps {
  * @param own the local state after the round's local steps
  */
 export async function personalRound(
-	site: Site,
+	site: LocalContext,
 	heldOut: Dataset,
 	{ round, evaluates }: { readonly round: number; readonly evaluates: boolean },
 	state: GlobalState,
@@ -46,7 +46,7 @@ export async function personalRound(
  * @param rounds the number of rounds that the global model was trained for
  */
 export async function finishedPersonal(
-	site: Site,
+	site: LocalContext,
 	heldOut: Dataset,
 	rounds: number,
 	state: GlobalState,
@@ -59,7 +59,7 @@ export async function finishedPersonal(
 }
 
 async function lastSteps(
-	site: Site,
+	site: LocalContext,
 	personalization: NonNullable<Personalization>,
 	rounds: number,
 	state: GlobalState,
@@ -91,7 +91,7 @@ async function lastSteps(
 
 /** Trains the personal model from `start`. If training diverges, the previous model is kept. */
 async function trained(
-	site: Site,
+	site: LocalContext,
 	common: Float32Array,
 	start: Float32Array,
 	{ epochs, learningRate = site.spec.training.localLearningRate, weight }: PersonalSteps,
@@ -126,13 +126,13 @@ export function personalParameters(
 	own: LocalState,
 ): Float32Array | undefined {
 	if (personalization?.method === "clustered")
-		return own.cluster === undefined ? undefined : commonModels(plan, state)[own.cluster];
+		return own.cluster === undefined ? undefined : globalModels(plan, state)[own.cluster];
 	if (own.parameters === undefined || !keepsOwnLayers(personalization)) return own.parameters;
 	return withOwn(plan.shared, state.parameters, own.parameters);
 }
 
 async function evaluated(
-	site: Site,
+	site: LocalContext,
 	heldOut: Dataset,
 	rounds: number,
 	state: GlobalState,

@@ -6,7 +6,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import type { StepSampling } from "../../../data/batches/streamedPass.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { largestSample } from "../plan/recordReach.ts";
+import { maxSampleSize } from "../plan/recordReach.ts";
 import { MAX_STEPS } from "../plan/updateLayout.ts";
 
 const MiB = 2 ** 20;
@@ -79,7 +79,7 @@ export function roundsAPass(
 	const rate = sampling.kind === "poisson" ? sampling.rate : 1 / sampling.separation;
 	// A record of a batch: float32 features and label, and its place in the batch.
 	const recordBytes = 4 * (features + 1) + 8;
-	const bytesOf = (count: number) => largestSample(count * stepsPerRound * rate * trainingRows) * recordBytes;
+	const bytesOf = (count: number) => maxSampleSize(count * stepsPerRound * rate * trainingRows) * recordBytes;
 	const room = memoryMiB * MiB * PLANNED_SHARE;
 	if (bytesOf(1) > room) {
 		const neededMiB = Math.ceil(bytesOf(1) / PLANNED_SHARE / MiB);

@@ -13,7 +13,7 @@ import { mapped, normOf, scaled, type Values, valuesOf, whole, withLast } from "
 import { type PrivacyChoice, recordRate, type SharedNoise } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
 import { boundedWeightOf } from "../plan/boundedWeight.ts";
-import { fitsPublicBatch, largestSample } from "../plan/recordReach.ts";
+import { fitsPublicBatch, maxSampleSize } from "../plan/recordReach.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { MAX_STEPS } from "../plan/updateLayout.ts";
 import type { GlobalState } from "../release/globalState.ts";
@@ -21,14 +21,14 @@ import { siteNormBound } from "../release/robustUpdate.ts";
 import type { RoundCompression } from "../release/roundCompression.ts";
 import { clientMomentumOf, weighsAlike } from "../robustness/robustnessChoice.ts";
 import type { LocalState } from "./localState.ts";
-import { plainSteps, type Site, siteSteps } from "./localSteps.ts";
+import { type LocalContext, plainSteps, runLocalSteps } from "./localSteps.ts";
 import { oneAfterAnother } from "./streamedRound.ts";
 
 /** Weights are record counts capped at this value, so that no participant dominates without bound. */
 const WEIGHT_CAP = 100_000;
 
 /** The inputs from which a round's update is computed. */
-export interface RoundSite extends Site {
+export interface RoundContext extends LocalContext {
 	readonly compression: RoundCompression | undefined;
 	/** With error feedback, the remainder that has not been sent yet. */
 	readonly unsent: Float32Array | undefined;
@@ -36,7 +36,7 @@ export interface RoundSite extends Site {
 	readonly own: LocalState;
 }
 
-function trainingRows({ train, streamed }: Site): number {
+function trainingRows({ train, streamed }: LocalContext): number {
 	return streamed?.trainingRows ?? train.rows;
 }
 
@@ -63,7 +63,7 @@ export interface LocalNoise {
  * and is followed by the count of unclipped gradients, to which each example adds or subtracts half a unit.
  */
 export async function recordUpdate(
-	site: RoundSite,
+	site: RoundContext,
 	privacy: SharedNoise,
 	state: GlobalState,
 	round: number,
@@ -77,7 +77,7 @@ export async function recordUpdate(
 	const { sum, withinNorm, examples } = await trainer.clippedGradientSum(state.parameters, batch, clipping);
 	// A keyed hash spreads records as evenly as random sampling. The rounding error is bounded only up to this
 	// size.
-	requireRoom(examples <= largestSample(spec.training.expectedBatch ?? 0));
+	requireRoom(examples <= maxSampleSize(spec.training.expectedBatch ?? 0));
 	// Selecting coordinates cannot lengthen a clipped gradient.
 	const sent = reduced(compression, valuesOf(sum));
 	if (state.clippingNorm === undefined) return sent;
@@ -97,7 +97,7 @@ function reduced(compression: RoundCompression | undefined, update: Values): Val
 }
 
 function batchOf(
-	{ plan, train }: Site,
+	{ plan, train }: LocalContext,
 	privacy: SharedNoise,
 	round: number,
 	slots: Uint32Array | undefined,
@@ -112,7 +112,7 @@ function batchOf(
  * {@link recordUpdate}, with the participant as the only example.
  */
 export async function clientUpdate(
-	site: RoundSite,
+	site: RoundContext,
 	privacy: SharedNoise,
 	round: number,
 	state: GlobalState,
@@ -122,7 +122,7 @@ export async function clientUpdate(
 	const steps =
 		trainingRows(site) === 0
 			? undefined
-			: await undefinedIfDiverged(() => siteSteps(site, round, state, own, plainSteps(site)));
+			: await undefinedIfDiverged(() => runLocalSteps(site, round, state, own, plainSteps(site)));
 	const { sent, ...rest } = split(site, steps?.direction ?? zeros(plan.whole.length));
 	const factor = shrinkage(sent, norm);
 	const update = scaled(sent, factor);
@@ -141,7 +141,7 @@ export async function clientUpdate(
  * kept. Clipping comes afterwards, so the bound holds for whatever is sent.
  */
 function split(
-	{ compression, plan, unsent }: RoundSite,
+	{ compression, plan, unsent }: RoundContext,
 	direction: Values,
 ): { readonly sent: Values; readonly unsent?: Float32Array } {
 	if (compression === undefined) return { sent: direction };
@@ -157,7 +157,7 @@ function split(
  * noise share.
  */
 export async function privateLocalUpdate(
-	site: RoundSite,
+	site: RoundContext,
 	privacy: Extract<PrivacyChoice, { mechanism: "site_gaussian" }>,
 	round: number,
 	state: GlobalState,
@@ -167,7 +167,7 @@ export async function privateLocalUpdate(
 	requireRoom(fitsPublicBatch(spec, trainingRows(site)));
 	const planned = streamed === undefined ? undefined : oneAfterAnother(streamed.batches);
 	const steps = await undefinedIfDiverged(() =>
-		siteSteps(site, round, state, own, (start, rule) =>
+		runLocalSteps(site, round, state, own, (start, rule) =>
 			trainLocallyInPrivate(trainer, start, planned?.records ?? train, {
 				...rule,
 				steps: plan.localSteps,
@@ -195,7 +195,7 @@ export async function privateLocalUpdate(
  * Without differential privacy, returns the clipped update times the participant's weight, and the weights.
  */
 export async function unprotectedUpdate(
-	site: RoundSite,
+	site: RoundContext,
 	round: number,
 	state: GlobalState,
 ): Promise<LocalUpdate> {
@@ -217,7 +217,7 @@ export async function unprotectedUpdate(
 	const claimed = Math.min(rows, largest) / largest;
 	// Under a norm bound, the weight is applied together with the bound (robustUpdate.ts).
 	const share = weighsAlike(spec) ? 1 : claimed;
-	const { direction, cluster, steps, keep } = await siteSteps(site, round, state, own, plainSteps(site));
+	const { direction, cluster, steps, keep } = await runLocalSteps(site, round, state, own, plainSteps(site));
 	const { sent, ...rest } = split(site, direction);
 	const factor = shrinkage(sent, boundOf(spec, state));
 	// Control variates are an unweighted mean over the participants.
@@ -233,7 +233,7 @@ export async function unprotectedUpdate(
  * Returns the norm to clip to. With momentum or a weight, this is the job's bound, and the round's bound is
  * applied later.
  */
-function boundOf(spec: RoundSite["spec"], state: GlobalState): number {
+function boundOf(spec: RoundContext["spec"], state: GlobalState): number {
 	const later = clientMomentumOf(spec) > 0 || boundedWeightOf(spec) !== undefined;
 	return later ? spec.aggregation.updateNormBound : siteNormBound(spec, state);
 }

@@ -18,7 +18,7 @@ import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { levelOf } from "../job/noiseSchedule.ts";
 import { recordRate } from "../job/privacyChoice.ts";
 import { usesAllRecords } from "../job/statisticsChoice.ts";
-import { isScreened } from "../robustness/robustnessChoice.ts";
+import { validatesInputs } from "../robustness/robustnessChoice.ts";
 import { REPORTED_INTEGERS, type ReportPlan } from "./lossReports.ts";
 import { PROOF_TAIL } from "./noise/sharedNoiseBound.ts";
 import { evaluatesCurve } from "./plan.ts";
@@ -52,7 +52,7 @@ export function trainingCharges(
 				}) +
 				SAMPLE_TAIL +
 				roundingTail +
-				(isScreened(spec) ? PROOF_TAIL : 0)
+				(validatesInputs(spec) ? PROOF_TAIL : 0)
 			: slackDelta({
 					...slack,
 					sigmaLocal: metricSigma,
@@ -111,7 +111,7 @@ export function requireNegligibleSlack(
 function isShownBeforeVote(spec: ResolvedJobSpec, plan: TrainingPlan): boolean {
 	// With distributed noise, validation reveals only that the vector is within the bound, as every honest one
 	// is.
-	const isTold = isScreened(spec) && spec.privacy.mechanism !== "distributed_gaussian";
+	const isTold = validatesInputs(spec) && spec.privacy.mechanism !== "distributed_gaussian";
 	return plan.publicValues !== undefined || isTold;
 }
 

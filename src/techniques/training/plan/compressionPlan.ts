@@ -35,7 +35,7 @@ export interface CompressionPlan {
  * - `limbs`: each 32-bit value is split into limbs that add up without carry. This is exact, and is used for
  *   metrics that are public or have the participant's own noise.
  */
-export type FigurePlan =
+export type MetricPlan =
 	| { readonly kind: "copies"; readonly copies: number }
 	| {
 			readonly kind: "limbs";
@@ -122,14 +122,14 @@ export function planQuantization(
 }
 
 /** Splits 32-bit metrics into the largest limbs whose sum over all participants fits the ring. */
-export function planLimbs(encoding: EncodingPlan, modulusBits: number, participants: number): FigurePlan {
+export function planLimbs(encoding: EncodingPlan, modulusBits: number, participants: number): MetricPlan {
 	let limbBits = modulusBits;
 	while (participants * (2 ** limbBits - 1) >= 2 ** modulusBits) limbBits--;
 	return { kind: "limbs", encoding, limbBits, limbs: Math.ceil(MAX_MODULUS_BITS / limbBits) };
 }
 
 /** Returns the part of the plan that enters the plan's hash. */
-export function hashedCompression({ sketch, ...compression }: CompressionPlan, figures: FigurePlan) {
+export function hashedCompression({ sketch, ...compression }: CompressionPlan, figures: MetricPlan) {
 	return {
 		compression: { ...compression, ...(sketch === undefined ? {} : { sketch: { ...sketch } }) },
 		figures: figures.kind === "copies" ? { ...figures } : { ...figures, encoding: { ...figures.encoding } },
@@ -137,6 +137,6 @@ export function hashedCompression({ sketch, ...compression }: CompressionPlan, f
 }
 
 /** Returns the number of coordinates per metric. */
-export function coordinatesOfFigure(figures: FigurePlan): number {
+export function coordinatesPerMetric(figures: MetricPlan): number {
 	return figures.kind === "copies" ? figures.copies : figures.limbs;
 }

@@ -8,9 +8,9 @@ import { participationReach } from "../../../privacy/correlatedNoise/strategy.ts
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { keepsLocalState } from "../job/personalizationChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
-import { clientMomentumOf, isScreened } from "../robustness/robustnessChoice.ts";
+import { clientMomentumOf, validatesInputs } from "../robustness/robustnessChoice.ts";
 import type { CompressionPlan } from "./compressionPlan.ts";
-import { commonParameterCount } from "./plan.ts";
+import { globalParameterCount } from "./plan.ts";
 import type { TrainingPlan } from "./trainingPlan.ts";
 
 const FLOAT32 = 4;
@@ -49,7 +49,7 @@ export function trainingFootprint(
 		onShares,
 	} = plan;
 	// Inputs are held for validation, or until their senders' public parts arrive.
-	const keepsInputs = isScreened(spec) || publicValues !== undefined || report !== undefined;
+	const keepsInputs = validatesInputs(spec) || publicValues !== undefined || report !== undefined;
 	const shown = participants * FLOAT64 * (publicValues ?? 0);
 	const own = keepsLocalState(spec) ? OWN_STATES * parameterCount * FLOAT64 : 0;
 	const past = correlation === undefined ? 0 : 2 * participationReach(correlation).releases;
@@ -84,7 +84,7 @@ function trainingBytes(spec: ResolvedJobSpec, plan: TrainingPlan): number {
 	// Client momentum needs a working copy.
 	const vectors = clientMomentumOf(spec) > 0 ? 2 : 1;
 	return (
-		STATES_IN_USE * (commonParameterCount(plan) * FLOAT32 + beside) +
+		STATES_IN_USE * (globalParameterCount(plan) * FLOAT32 + beside) +
 		// Parameters are read in place, and everything else is copied.
 		beside +
 		plan.parameterCount * perParameter +
@@ -101,7 +101,7 @@ function besideParameters(spec: ResolvedJobSpec, plan: TrainingPlan): number {
 		(spec.training.algorithm === "scaffold" ? shared.count : 0) +
 		(KEEPING_THE_MEAN.has(spec.robustness?.mode) ? whole.length : 0) +
 		(correlation === undefined ? 0 : participationReach(correlation).releases * layout.update);
-	return moments * commonParameterCount(plan) * FLOAT32 + values * FLOAT64;
+	return moments * globalParameterCount(plan) * FLOAT32 + values * FLOAT64;
 }
 
 /** The update before reduction and after restoration, and three copies of the remainder. */

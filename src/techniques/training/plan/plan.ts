@@ -22,7 +22,7 @@ import { levelOf } from "../job/noiseSchedule.ts";
 import type { SharedNoise } from "../job/privacyChoice.ts";
 import { sharedParametersOf } from "../job/sharedParameters.ts";
 import { usesAllRecords } from "../job/statisticsChoice.ts";
-import { isScreened, sharedChoiceOf } from "../robustness/robustnessChoice.ts";
+import { sharedChoiceOf, validatesInputs } from "../robustness/robustnessChoice.ts";
 import { type AllocationState, levelIn } from "./adaptiveNoise.ts";
 import { boundedWeightOf } from "./boundedWeight.ts";
 import { hashedCompression, planCompression } from "./compressionPlan.ts";
@@ -31,7 +31,7 @@ import { planLocalNoise } from "./noise/localNoisePlan.ts";
 import { withRoomForBound } from "./noise/sharedNoiseBound.ts";
 import { planSharedNoise } from "./noise/sharedNoisePlan.ts";
 import { planWithoutNoise } from "./noise/unprotectedPlan.ts";
-import { publicValuesOf, requireReputable, requireScreenable, SCREENED_ROOM } from "./robustnessPlan.ts";
+import { publicValuesOf, requireReputable, requireValidatable, VALIDATION_ROOM } from "./robustnessPlan.ts";
 import { planSharedRounds } from "./sharedRounds.ts";
 import type { PlanOutline, TrainingPlan } from "./trainingPlan.ts";
 import { updateLayoutOf } from "./updateLayout.ts";
@@ -88,7 +88,7 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 		evaluations: Math.ceil(training.rounds / training.evaluateEveryRounds),
 		report: planReports(spec),
 	};
-	requireScreenable(spec, who);
+	requireValidatable(spec, who);
 	requireReputable(spec, who);
 	const plan = { ...planNoise(outline, spec, who), ...(usesAllRecords(spec) ? { evaluations: 0 } : {}) };
 	if (choice === undefined) return plan;
@@ -99,7 +99,9 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 
 function planNoise(outline: PlanOutline, spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	const { privacy } = spec;
-	const room = isScreened(spec) ? { ...who, participants: Math.max(who.participants, SCREENED_ROOM) } : who;
+	const room = validatesInputs(spec)
+		? { ...who, participants: Math.max(who.participants, VALIDATION_ROOM) }
+		: who;
 	switch (privacy.mechanism) {
 		case "none":
 			return planWithoutNoise(outline, spec, room);
@@ -107,7 +109,7 @@ function planNoise(outline: PlanOutline, spec: ResolvedJobSpec, who: Participati
 			return planLocalNoise(outline, privacy, spec, room);
 		case "distributed_gaussian": {
 			const plan = planSharedNoise(outline, privacy, spec, who);
-			return isScreened(spec) ? withRoomForBound(spec, plan) : plan;
+			return validatesInputs(spec) ? withRoomForBound(spec, plan) : plan;
 		}
 	}
 }
@@ -163,7 +165,7 @@ export function evaluatesCurve(
 }
 
 /** Returns the number of parameters of all global models together. */
-export function commonParameterCount({
+export function globalParameterCount({
 	parameterCount,
 	whole,
 }: Pick<TrainingPlan, "parameterCount" | "whole">): number {

@@ -10,7 +10,7 @@ import { MIN_PROJECTED_COORDINATES, REVEALED_PROJECTIONS } from "../robustness/l
  * parameter, because `reputation` excludes compression and control variates.
  * @throws AlthingError `job.invalid`, `job.model_mismatch`
  */
-export function requireScreeningRoom(spec: ResolvedJobSpec): void {
+export function requireProjectionRoom(spec: ResolvedJobSpec): void {
 	const mode = spec.robustness?.mode;
 	if (mode !== "reputation" || spec.privacy.mechanism !== "none") return;
 	const model = modelFor(spec.model, spec.data.description, spec.data.set);

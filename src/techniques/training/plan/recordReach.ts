@@ -15,14 +15,14 @@ const SUMMATION_ERROR = 2 * 512 * 2 ** -24;
  */
 export function reachOfRecord(norm: number, expectedBatch: number, rotated = false): number {
 	const error = SUMMATION_ERROR + (rotated ? 4 * ROTATION_ERROR : 0);
-	return norm * (1 + error * largestSample(expectedBatch));
+	return norm * (1 + error * maxSampleSize(expectedBatch));
 }
 
 /**
  * A Poisson sample exceeds this size with probability below {@link SAMPLE_TAIL} (Chernoff), even if one
  * participant holds all records.
  */
-export function largestSample(expected: number): number {
+export function maxSampleSize(expected: number): number {
 	return expected + 8 * Math.sqrt(expected) + 60;
 }
 

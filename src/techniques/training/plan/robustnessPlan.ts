@@ -4,28 +4,28 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { requireChoiceFits } from "../robustness/robustAggregate.ts";
-import { clearChoiceOf, isScreened } from "../robustness/robustnessChoice.ts";
+import { clearChoiceOf, validatesInputs } from "../robustness/robustnessChoice.ts";
 import { rootDataOf } from "./rootData.ts";
 
 /**
  * Encodings leave room for at least this many participants, so that no norm that validation must distinguish
  * wraps.
  */
-export const SCREENED_ROOM = 64;
+export const VALIDATION_ROOM = 64;
 
 /** Every participant verifies every statement, and the coordinator holds all inputs until then. */
-const MAX_SCREENED = 128;
+const MAX_VALIDATED = 128;
 
 /**
  * Refuses a job with too many participants for input validation. Also refuses a buffer that corrupt
  * participants could stall forever: ready participants are asked again, and no certificate excludes them.
  * @throws AlthingError `job.invalid`
  */
-export function requireScreenable(
+export function requireValidatable(
 	spec: Pick<ResolvedJobSpec, "robustness" | "training">,
 	{ participants, corruption, minimumSurvivors }: Participation,
 ): void {
-	if (!isScreened(spec)) return;
+	if (!validatesInputs(spec)) return;
 	if (spec.training.schedule === "buffered" && participants - corruption < minimumSurvivors) {
 		const least = minimumSurvivors + corruption;
 		throw new AlthingError(
@@ -34,10 +34,10 @@ export function requireScreenable(
 			{ participants, corruption, minimumSurvivors },
 		);
 	}
-	if (participants <= MAX_SCREENED) return;
+	if (participants <= MAX_VALIDATED) return;
 	throw new AlthingError(
 		"job.invalid",
-		`robustness.mode ${spec.robustness?.mode} supports at most ${MAX_SCREENED} contributors per round, not ${participants}. Select fewer with selection.size, or replace the default with robustness.mode none, a plain mean that one participant can ruin.`,
+		`robustness.mode ${spec.robustness?.mode} supports at most ${MAX_VALIDATED} contributors per round, not ${participants}. Select fewer with selection.size, or replace the default with robustness.mode none, a plain mean that one participant can ruin.`,
 		{ participants },
 	);
 }

@@ -12,7 +12,7 @@ import { scheduleOf } from "../../mpc/execution/schedule.ts";
 import { bytesSent } from "../../mpc/execution/traffic.ts";
 import { requireBreakdown } from "../robustness/breakdown.ts";
 import type { SharedChoice } from "../robustness/robustnessChoice.ts";
-import { MAX_SITES, SHARED_RULES } from "../robustness/shares/allRules.ts";
+import { MAX_PARTICIPANTS, SHARED_RULES } from "../robustness/shares/allRules.ts";
 import { MAX_APART, MAX_ATTACKERS_OF_MANY } from "../robustness/shares/multiKrum.ts";
 import type { LocalVectors, SharedShape } from "../robustness/shares/sharedRule.ts";
 
@@ -137,9 +137,9 @@ export function planSharedRounds(
 		refuse(
 			`hides updates from ${Math.ceil(sites / 2) - 1} of ${sites} participants, but the federation's charter assumes that ${corrupt} may be corrupt. Add participants.`,
 		);
-	if (sites > MAX_SITES[rule])
+	if (sites > MAX_PARTICIPANTS[rule])
 		refuse(
-			`supports ${rule} for at most ${MAX_SITES[rule]} participants, not ${sites}. Use ${rule === "multi_krum" ? "" : "robustness.rule multi_krum, which supports 101, or "}robustness.mode reputation or norm_bound, which support 128.`,
+			`supports ${rule} for at most ${MAX_PARTICIPANTS[rule]} participants, not ${sites}. Use ${rule === "multi_krum" ? "" : "robustness.rule multi_krum, which supports 101, or "}robustness.mode reputation or norm_bound, which support 128.`,
 		);
 	if (rule === "multi_krum" && sites > MAX_APART && attackers > MAX_ATTACKERS_OF_MANY)
 		refuse(

@@ -8,7 +8,7 @@ import { type FinalEvaluationPlan, planFinalEvaluation } from "../evaluation/fin
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { SharedParameters } from "../job/sharedParameters.ts";
 import type { NoiseAllocation } from "./adaptiveNoise.ts";
-import { type CompressionPlan, coordinatesOfFigure, type FigurePlan } from "./compressionPlan.ts";
+import { type CompressionPlan, coordinatesPerMetric, type MetricPlan } from "./compressionPlan.ts";
 import type { ReportPlan } from "./lossReports.ts";
 import type { SharedRounds } from "./sharedRounds.ts";
 import type { UpdateLayout } from "./updateLayout.ts";
@@ -70,7 +70,7 @@ export interface TrainingPlan {
 	readonly onShares?: SharedRounds | undefined;
 	/** Coordinates of the aggregated vector. */
 	readonly length: number;
-	readonly figures: FigurePlan;
+	readonly figures: MetricPlan;
 	/** Undefined without compression. */
 	readonly compression: CompressionPlan | undefined;
 	readonly encoding: EncodingPlan;
@@ -124,16 +124,16 @@ export interface PlanOutline
 /** Lays out the vector for a packing of the metrics. */
 export function laidOut(
 	{ update, ...outline }: PlanOutline,
-	figures: FigurePlan,
+	figures: MetricPlan,
 ): Omit<PlanOutline, "update"> & Pick<TrainingPlan, "layout" | "length" | "figures"> {
-	const each = coordinatesOfFigure(figures);
+	const each = coordinatesPerMetric(figures);
 	const weight = update + METRICS * each;
 	const length = weight + outline.whole.weights * (figures.kind === "limbs" ? each : 1);
 	return { ...outline, layout: { update, metrics: update, weight }, length, figures };
 }
 
 /** One coordinate per metric. */
-export const PLAIN_FIGURES: FigurePlan = { kind: "copies", copies: 1 };
+export const PLAIN_METRICS: MetricPlan = { kind: "copies", copies: 1 };
 
 export const METRICS = 3;
 

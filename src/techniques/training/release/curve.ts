@@ -4,12 +4,12 @@ import { metricsOf, type RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { evaluatesCurve } from "../plan/plan.ts";
 import type { RoundNoise, TrainingPlan } from "../plan/trainingPlan.ts";
-import { errorOf, largestErrorOf } from "../release/labelUnit.ts";
-import { figureVariance } from "./metricPacking.ts";
+import { errorOf, maxErrorOf } from "../release/labelUnit.ts";
+import { metricVariance } from "./metricPacking.ts";
 
-interface SummedFigures {
+interface SummedMetrics {
 	readonly round: number;
-	/** Loss, score and count, as `takeFigures` returns them. */
+	/** Loss, score and count, as `takeMetrics` returns them. */
 	readonly figures: Float64Array;
 	readonly survivors: number;
 }
@@ -22,15 +22,15 @@ export function curvePoint(
 	spec: ResolvedJobSpec,
 	plan: TrainingPlan,
 	noise: RoundNoise,
-	summed: SummedFigures,
+	summed: SummedMetrics,
 ): { readonly metrics: RoundMetrics; readonly loss?: number | undefined } {
 	if (!evaluatesCurve(spec, plan, summed.round)) return { metrics: {} };
 	const bare = bareMetrics(spec, plan, noise, summed);
 	// Metrics are part of certified results, so a job that an older version started keeps their form.
 	if (plan.final === undefined) return { metrics: bare, loss: bare.loss };
 	const [loss = 0, score = 0, count = 0] = summed.figures;
-	const noiseVariance = summed.survivors * figureVariance(plan, noise.metricSigma);
-	const largestError = largestErrorOf(plan.model.task, spec.data.description);
+	const noiseVariance = summed.survivors * metricVariance(plan, noise.metricSigma);
+	const largestError = maxErrorOf(plan.model.task, spec.data.description);
 	return { metrics: metricsOf({ loss, score, count, noiseVariance }, largestError), loss: bare.loss };
 }
 
@@ -39,7 +39,7 @@ function bareMetrics(
 	{ data }: Pick<ResolvedJobSpec, "data">,
 	plan: TrainingPlan,
 	{ metricUnit, metricSigma }: RoundNoise,
-	{ figures: [loss = 0, score = 0, count = 0], survivors }: SummedFigures,
+	{ figures: [loss = 0, score = 0, count = 0], survivors }: SummedMetrics,
 ): RoundMetrics {
 	// Noise can make the count of a tiny federation useless: then there is nothing to report.
 	if (count < metricUnit) return {};

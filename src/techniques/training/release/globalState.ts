@@ -31,9 +31,9 @@ import {
 	allocationStateSchema,
 	initialAllocation,
 } from "../plan/adaptiveNoise.ts";
-import { commonParameterCount } from "../plan/plan.ts";
+import { globalParameterCount } from "../plan/plan.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
-import { isScreened } from "../robustness/robustnessChoice.ts";
+import { validatesInputs } from "../robustness/robustnessChoice.ts";
 import { type CompressionState, compressionStateSchema, initialCompression } from "./compressionState.ts";
 
 export interface GlobalState {
@@ -90,7 +90,7 @@ export function initialState(
 		);
 	const base = start ?? initialParameters(plan.model, hashFields("althing/initial-model/1", jobId, seed));
 	const { clusters } = plan.whole;
-	const parameters = clusters === 1 ? base : new Float32Array(commonParameterCount(plan));
+	const parameters = clusters === 1 ? base : new Float32Array(globalParameterCount(plan));
 	for (let cluster = 0; clusters > 1 && cluster < clusters; cluster++)
 		parameters.set(cluster === 0 ? base : apart(base, plan, [jobId, seed], cluster), cluster * base.length);
 	return {
@@ -241,5 +241,5 @@ function words(values: ArrayLike<number>): Uint8Array {
 function initialNormBound(spec: ResolvedJobSpec): Pick<GlobalState, "normBound"> {
 	// The initial state of a stored `strict` job must keep its hash.
 	const isFixed = spec.robustness?.mode === "strict" || spec.privacy.mechanism === "distributed_gaussian";
-	return isScreened(spec) && !isFixed ? { normBound: spec.aggregation.updateNormBound } : {};
+	return validatesInputs(spec) && !isFixed ? { normBound: spec.aggregation.updateNormBound } : {};
 }

@@ -13,7 +13,7 @@ export function errorOf(description: Pick<DatasetSchema, "features" | "label">, 
 }
 
 /** The error of a record that scores 0; undefined for a model that is no regression. */
-export function largestErrorOf(
+export function maxErrorOf(
 	task: Task,
 	description: Pick<DatasetSchema, "features" | "label">,
 ): number | undefined {

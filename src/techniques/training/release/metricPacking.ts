@@ -6,15 +6,15 @@ import { encodeWithGaussian, type GaussianNoise } from "../../../privacy/mechani
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { METRICS } from "../plan/trainingPlan.ts";
 
-type FigureLayout = Pick<TrainingPlan, "encoding" | "figures" | "layout" | "whole">;
+type MetricLayout = Pick<TrainingPlan, "encoding" | "figures" | "layout" | "whole">;
 
 /**
  * @param metrics three real values, in the unit of the plan's noise level
  * @param noise this participant's noise for each evaluation coordinate
  * @param vector the encoded vector that the metrics are written into
  */
-export function putFigures(
-	{ encoding, figures, layout }: FigureLayout,
+export function putMetrics(
+	{ encoding, figures, layout }: MetricLayout,
 	metrics: Float64Array,
 	weights: Float64Array,
 	noise: GaussianNoise | "none",
@@ -48,7 +48,7 @@ export function putFigures(
  * by s b / (n + 1) - S (u - b / (n + 1)), and neither term exceeds u, because b >= n u.
  * @param metrics the last is the record count, which is the largest
  */
-export function withinRoom({ encoding, figures }: FigureLayout, metrics: Float64Array): Float64Array {
+export function withinRoom({ encoding, figures }: MetricLayout, metrics: Float64Array): Float64Array {
 	const { coordinateBound, scale } = figures.kind === "copies" ? encoding : figures.encoding;
 	const room = coordinateBound / scale;
 	const records = metrics.at(-1)!;
@@ -56,17 +56,17 @@ export function withinRoom({ encoding, figures }: FigureLayout, metrics: Float64
 }
 
 /**
- * Returns the variance that one participant's noise adds to each metric of {@link takeFigures}.
+ * Returns the variance that one participant's noise adds to each metric of {@link takeMetrics}.
  * @param sigma in integer units
  */
-export function figureVariance({ encoding, figures }: FigureLayout, sigma: number): number {
+export function metricVariance({ encoding, figures }: MetricLayout, sigma: number): number {
 	const [{ scale }, copies] = figures.kind === "copies" ? [encoding, figures.copies] : [figures.encoding, 1];
 	return (sigma * sigma) / (scale * scale * copies);
 }
 
 /** Extracts the summed metrics and weights from a sum of vectors. */
-export function takeFigures(
-	{ encoding, figures, layout, whole: { weights } }: FigureLayout,
+export function takeMetrics(
+	{ encoding, figures, layout, whole: { weights } }: MetricLayout,
 	sum: Uint32Array,
 ): { readonly metrics: Float64Array; readonly weights: Float64Array } {
 	if (figures.kind === "copies") {

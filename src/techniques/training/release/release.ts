@@ -21,12 +21,12 @@ import { boundedWeightOf, weightedDivisor } from "../plan/boundedWeight.ts";
 import { noiseLevelOf } from "../plan/plan.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { LOSS_UNIT, MAX_STEPS, variateUnit } from "../plan/updateLayout.ts";
-import { clearChoiceOf, isScreened } from "../robustness/robustnessChoice.ts";
+import { clearChoiceOf, validatesInputs } from "../robustness/robustnessChoice.ts";
 import { withAppendedSum } from "./appendedSums.ts";
 import { robustMean } from "./clearUpdate.ts";
 import { curvePoint } from "./curve.ts";
 import type { GlobalState } from "./globalState.ts";
-import { takeFigures } from "./metricPacking.ts";
+import { takeMetrics } from "./metricPacking.ts";
 import { reputationAfter } from "./reputationUpdate.ts";
 import { normBoundAfter, siteNormBound } from "./robustUpdate.ts";
 import { type RoundCompression, roundCompression } from "./roundCompression.ts";
@@ -43,7 +43,7 @@ export function applyRelease(
 ): { state: GlobalState; metrics: RoundMetrics; leftOut?: readonly number[] } {
 	const { spec, plan, state, round, sum, survivors, inPlace } = input;
 	requireNoRetiredOptions(spec);
-	const { metrics: figures, weights } = takeFigures(plan, sum);
+	const { metrics: figures, weights } = takeMetrics(plan, sum);
 	const compression =
 		plan.compression === undefined ? undefined : roundCompression(plan.compression, state.compression, round);
 	const { estimate, ...decoded } = releasedValues(plan, state, round, sum, compression);
@@ -131,7 +131,7 @@ function unitsOf(
 	if (boundedWeightOf(spec) !== undefined)
 		return [1 / weightedDivisor(sums.bounded, siteNormBound(spec, state), survivors)];
 	return Array.from({ length: whole.clusters }, (_, cluster) => {
-		if (privacy.mechanism !== "none" || isScreened(spec)) {
+		if (privacy.mechanism !== "none" || validatesInputs(spec)) {
 			// Cluster sizes would have to be noised and charged, so they are assumed to be equal.
 			const parted = phase === "parting" || phase === "apart" ? whole.clusters : 1;
 			// Adaptive clipping sums gradients in units of the norm of their round.

@@ -45,7 +45,7 @@ export function normBoundAfter(
  * Returns the input validation rules of a round. `normBound` is the largest norm of an honest vector, in
  * integer units.
  */
-export function screeningRules(
+export function inputValidationRules(
 	spec: Choice & Pick<ResolvedJobSpec, "training">,
 	plan: TrainingPlan,
 	state: GlobalState,

@@ -8,7 +8,7 @@ import type { SharedRounds } from "../plan/sharedRounds.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { sharedChoiceOf } from "../robustness/robustnessChoice.ts";
 import { SHARED_RULES } from "../robustness/shares/allRules.ts";
-import { FIGURES } from "../robustness/shares/metricSums.ts";
+import { METRICS_NAME } from "../robustness/shares/metricSums.ts";
 import type { LocalVectors, Opened, SharedShape } from "../robustness/shares/sharedRule.ts";
 
 /**
@@ -22,12 +22,12 @@ export function sharedInputs(
 	sent: { readonly vector: Uint32Array; readonly publicPart: Uint8Array },
 	opened: readonly Opened[],
 ): LocalVectors {
-	const largest = largestShared(spec, shape, state);
+	const largest = maxSharedValue(spec, shape, state);
 	const vector = Float64Array.from(float32FromBytes(sent.publicPart), (value) => value / largest);
 	const inputs = SHARED_RULES[rule].inputs(shape, vector, opened);
 	if (opened.length > 0) return inputs;
 	const figures = Float64Array.from({ length: shape.figures }, (_, i) => sent.vector[i] ?? 0);
-	return { ...inputs, [FIGURES]: figures };
+	return { ...inputs, [METRICS_NAME]: figures };
 }
 
 export interface SharedResult {
@@ -44,8 +44,8 @@ export function sharedResult(
 	state: GlobalState,
 	opened: readonly Opened[],
 ): SharedResult {
-	const largest = largestShared(spec, shape, state);
-	const figures = opened[0]?.[FIGURES] ?? [];
+	const largest = maxSharedValue(spec, shape, state);
+	const figures = opened[0]?.[METRICS_NAME] ?? [];
 	return {
 		sum: Uint32Array.from(figures, (sum) => Number(BigInt.asUintN(32, sum))),
 		aggregate: SHARED_RULES[rule].aggregate(shape, opened).map((value) => value * largest),
@@ -69,7 +69,7 @@ const SPREAD = 8;
  * Returns the value that inputs are clamped to. The trimmed mean has few bits per value, so its range follows
  * the last aggregate: either a clamped value is an outlier, or the range grows.
  */
-function largestShared(
+function maxSharedValue(
 	{ aggregation, robustness }: Pick<ResolvedJobSpec, "aggregation" | "robustness">,
 	{ length }: SharedShape,
 	{ lastAggregate }: Pick<GlobalState, "lastAggregate">,

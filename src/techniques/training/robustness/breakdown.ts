@@ -28,7 +28,7 @@ const MIN_VECTORS = {
 export type BoundedRule = keyof typeof MIN_VECTORS;
 
 /** Fewest vectors that `rule` may be applied to when `attackers` of them are wrong. */
-export function leastVectors(rule: BoundedRule, attackers: number): number {
+export function minVectors(rule: BoundedRule, attackers: number): number {
 	return MIN_VECTORS[rule](attackers);
 }
 
@@ -40,7 +40,7 @@ export function requireBreakdown(rule: BoundedRule, vectors: number, attackers: 
 			`The number of attackers must be an integer of at least 0, not ${attackers}.`,
 		);
 	}
-	const least = leastVectors(rule, attackers);
+	const least = minVectors(rule, attackers);
 	if (vectors >= least) return;
 	throw new AlthingError(
 		"robustness.too_many_attackers",

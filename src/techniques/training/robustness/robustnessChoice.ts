@@ -174,7 +174,7 @@ export type StrictChoice = z.infer<typeof strictSchema>;
 export type SharedChoice = z.infer<typeof secretSharingSchema>;
 
 /** Modes with input validation under secure aggregation. Stored `strict` jobs are planned and audited as such. */
-export const SCREENED_MODES: readonly RobustnessChoice["mode"][] = ["norm_bound", "reputation", "strict"];
+export const VALIDATED_MODES: readonly RobustnessChoice["mode"][] = ["norm_bound", "reputation", "strict"];
 
 /** What a mode reveals about the updates. */
 const SHOWN: Readonly<Record<string, string>> = {
@@ -228,8 +228,8 @@ interface WithRobustness {
 }
 
 /** Whether the job validates inputs under secure aggregation. */
-export function isScreened({ robustness }: WithRobustness): boolean {
-	return robustness !== undefined && SCREENED_MODES.includes(robustness.mode);
+export function validatesInputs({ robustness }: WithRobustness): boolean {
+	return robustness !== undefined && VALIDATED_MODES.includes(robustness.mode);
 }
 
 /** Whether claimed record counts are ignored, because an attacker could inflate them. */

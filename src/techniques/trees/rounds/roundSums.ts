@@ -11,7 +11,7 @@ import type { Step } from "../state/step.ts";
 import type { TreeState } from "../state/treeState.ts";
 import type { Examples } from "./examples.ts";
 import { evaluates, stepOf } from "./schedule.ts";
-import { FIGURES } from "./treePlan.ts";
+import { METRIC_COUNT } from "./treePlan.ts";
 
 export class RoundSums {
 	/** Whether the round takes the training records: all but the final evaluation do. */
@@ -21,7 +21,7 @@ export class RoundSums {
 	readonly #state: TreeState;
 	readonly #step: Step;
 	readonly #histograms: Float64Array;
-	readonly #figures = new Float64Array(FIGURES);
+	readonly #figures = new Float64Array(METRIC_COUNT);
 
 	constructor(table: Table, round: number, state: TreeState) {
 		const { training, selection } = table.spec;
@@ -51,9 +51,9 @@ export class RoundSums {
 	result(): Float64Array {
 		if (!this.needsTraining) return this.#figures;
 		const vector = this.#step.vector(this.#histograms);
-		const sums = new Float64Array(FIGURES + vector.length);
+		const sums = new Float64Array(METRIC_COUNT + vector.length);
 		sums.set(this.#figures);
-		sums.set(vector, FIGURES);
+		sums.set(vector, METRIC_COUNT);
 		return sums;
 	}
 }

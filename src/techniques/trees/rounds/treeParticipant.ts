@@ -5,7 +5,7 @@ import type { TreeState } from "../state/treeState.ts";
 import { Examples } from "./examples.ts";
 import { RoundSums } from "./roundSums.ts";
 
-export class TreeSite {
+export class TreeParticipant {
 	/** The memory kept between rounds, excluding the records. */
 	readonly bytes: number;
 	readonly #table: Table;

@@ -24,7 +24,7 @@ import {
 } from "../../training/evaluation/finalEvaluation.ts";
 import { reportCharges } from "../../training/plan/charges.ts";
 import { planReports, type ReportPlan, SHARED_EVALUATION } from "../../training/plan/lossReports.ts";
-import { largestSample } from "../../training/plan/recordReach.ts";
+import { maxSampleSize } from "../../training/plan/recordReach.ts";
 import { tableOf } from "../job/table.ts";
 import type { ResolvedTreeJob } from "../job/treeJob.ts";
 import { evaluates, largestStep } from "../rounds/schedule.ts";
@@ -54,7 +54,7 @@ export interface TreePlan {
 
 export const MODULUS_BITS = 32;
 /** The number of test metrics: loss, score and record count. */
-export const FIGURES = 3;
+export const METRIC_COUNT = 3;
 /** Of the ring's positive half, one half is for the sums and one for their noise. */
 const ROOM = 2 ** (MODULUS_BITS - 2);
 export const NOISE_TAIL = 12;
@@ -69,10 +69,10 @@ const ROUNDING_MARGIN = 1 + 2 ** -4;
 /** @throws AlthingError `job.model_mismatch`, `job.invalid`, `privacy.no_headroom`, `privacy.no_honest_noise` */
 export function planTrees(spec: ResolvedTreeJob, who: Participation): TreePlan {
 	const records = spec.data.maximumRecordsPerSite;
-	const sampled = Math.min(records, largestSample(records * spec.privacy.samplingRate));
+	const sampled = Math.min(records, maxSampleSize(records * spec.privacy.samplingRate));
 	const report = planReports(spec);
 	const [ofStep, ofEvaluation] = multipliersOf(spec);
-	const figures = { length: FIGURES, touched: FIGURES };
+	const figures = { length: METRIC_COUNT, touched: METRIC_COUNT };
 	const even = ofEvaluation * (report === undefined ? 1 : SHARED_EVALUATION);
 	const { curveFactor, finalMultiplier } = divideEvaluationBudget(
 		spec.training.finalEvaluationShare,

@@ -9,12 +9,18 @@ import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts
 import { finalContribution, finalMetrics } from "../../training/evaluation/finalEvaluation.ts";
 import { LOSS_BOUND, metricsOf } from "../../training/evaluation/metrics.ts";
 import { noisedReport } from "../../training/plan/lossReports.ts";
-import { errorOf, largestErrorOf } from "../../training/release/labelUnit.ts";
+import { errorOf, maxErrorOf } from "../../training/release/labelUnit.ts";
 import type { Table } from "../job/table.ts";
 import { sumOfSquares } from "../state/step.ts";
 import { encodeTreeState, type TreeState } from "../state/treeState.ts";
 import { evaluates, stepOf } from "./schedule.ts";
-import { FIGURES, MODULUS_BITS, type PartPlan, protectsOrganizations, type TreePlan } from "./treePlan.ts";
+import {
+	METRIC_COUNT,
+	MODULUS_BITS,
+	type PartPlan,
+	protectsOrganizations,
+	type TreePlan,
+} from "./treePlan.ts";
 
 /**
  * With unit `client`, record counts are unknown, so each organization's vector counts as this many records.
@@ -46,10 +52,10 @@ export class Contributor {
 	/** Before noise. @param sums of `RoundSums` */
 	integers(round: number, sums: Float64Array): Int32Array {
 		const { evaluation, step } = this.#plan;
-		const integers = new Int32Array(FIGURES + step.length);
-		const figures = sums.subarray(0, FIGURES).map((figure) => figure / Math.sqrt(FIGURES));
+		const integers = new Int32Array(METRIC_COUNT + step.length);
+		const figures = sums.subarray(0, METRIC_COUNT).map((figure) => figure / Math.sqrt(METRIC_COUNT));
 		if (evaluates(this.#table.spec.training, round)) integers.set(this.#encoded(figures, evaluation));
-		integers.set(this.#encoded(sums.subarray(FIGURES), step), FIGURES);
+		integers.set(this.#encoded(sums.subarray(METRIC_COUNT), step), METRIC_COUNT);
 		return integers;
 	}
 
@@ -64,7 +70,7 @@ export class Contributor {
 			return finalContribution(privacy, this.#plan.final!, evaluation, words);
 		}
 		const integers = this.integers(round, sums);
-		const parts = [integers.subarray(0, FIGURES), integers.subarray(FIGURES)];
+		const parts = [integers.subarray(0, METRIC_COUNT), integers.subarray(METRIC_COUNT)];
 		for (const [part, noise] of this.#noise.entries()) addGaussian(parts[part]!, noise, words);
 		const reported = this.#plan.report && noisedReport(sums[0]!, sums[2]!, this.#plan.report);
 		return {
@@ -99,15 +105,15 @@ export function applySum(
 	{ round, sum, survivors }: OpenedSum,
 ): AppliedSum {
 	if (isFinalEvaluation(table.spec.training, round)) {
-		const largestError = largestErrorOf(table.task, table.spec.data.description);
+		const largestError = maxErrorOf(table.task, table.spec.data.description);
 		const metrics = finalMetrics(plan.final!, { sum, survivors }, largestError);
 		return { state: encodeTreeState(state), metrics };
 	}
 	const values = new Float64Array(fromRing(sum, MODULUS_BITS));
 	const unit = plan.step.scale / (protectsOrganizations(table.spec) ? RECORDS_OF_ORGANIZATION : 1);
-	for (let i = FIGURES; i < values.length; i++) values[i]! /= unit;
+	for (let i = METRIC_COUNT; i < values.length; i++) values[i]! /= unit;
 	const next = stepOf(table, state).next(
-		values.subarray(FIGURES),
+		values.subarray(METRIC_COUNT),
 		(plan.step.sigmaLocal * Math.sqrt(survivors)) / unit,
 	);
 	const noise = plan.evaluation.sigmaLocal * Math.sqrt(survivors);
@@ -124,7 +130,7 @@ function curvePoint(
 ): AppliedSum["metrics"] {
 	if (spec.training.finalEvaluationShare !== undefined) {
 		const sums = { loss, score, count, noiseVariance: noise * noise };
-		return metricsOf(sums, largestErrorOf(task, spec.data.description));
+		return metricsOf(sums, maxErrorOf(task, spec.data.description));
 	}
 	// Metrics are part of certified results, so a job that an older version started keeps their form.
 	// Noise can make the count of a tiny federation useless: then there is nothing to report.

@@ -48,7 +48,7 @@ export function contrastsOf(
 }
 
 /** Most contrasts along each column, where its axis has at most `cells` cells and one for the rest. */
-export function mostContrasts({ columns }: Table, splits: number, cells = Infinity): number[] {
+export function maxContrasts({ columns }: Table, splits: number, cells = Infinity): number[] {
 	return columns.map((column) => {
 		const own = Math.min(column.bins - 1, cells);
 		return column.kind === "category" ? own + 1 : Math.min(splits, own - 1) + Number(column.mayBeMissing);

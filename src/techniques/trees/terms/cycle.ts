@@ -7,7 +7,7 @@ import type { Table } from "../job/table.ts";
 import { drawsOf, type Step, type StepSize, sumOf, sumOfSquares } from "../state/step.ts";
 import type { MovingTerm, TreeState } from "../state/treeState.ts";
 import { contrastSums } from "./contrastSums.ts";
-import { type Contrasts, contrastsOf, mostContrasts, normalized } from "./contrasts.ts";
+import { type Contrasts, contrastsOf, maxContrasts, normalized } from "./contrasts.ts";
 import { pairsSought } from "./pairSearch.ts";
 import { PAIR_CELLS, strengthOf, termsOf } from "./terms.ts";
 
@@ -27,8 +27,8 @@ const NOISE_DAMPING = 3;
 
 export function cycleSize(table: Table): StepSize {
 	const pairs = table.namedPairs.length + pairsSought(table);
-	const [first = 0, second = 0] = mostContrasts(table, PAIR_SPLITS, PAIR_CELLS).sort((a, b) => b - a);
-	const length = (1 + sumOf(mostContrasts(table, SPLITS)) + pairs * first * second) * table.outputs;
+	const [first = 0, second = 0] = maxContrasts(table, PAIR_SPLITS, PAIR_CELLS).sort((a, b) => b - a);
+	const length = (1 + sumOf(maxContrasts(table, SPLITS)) + pairs * first * second) * table.outputs;
 	return { length, touched: length };
 }
 

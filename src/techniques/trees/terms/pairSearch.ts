@@ -7,7 +7,7 @@ import type { Table } from "../job/table.ts";
 import { drawsOf, type Step, type StepSize, sumOf, sumOfSquares } from "../state/step.ts";
 import type { TreeState } from "../state/treeState.ts";
 import { contrastSums } from "./contrastSums.ts";
-import { contrastsOf, mostContrasts, normalized } from "./contrasts.ts";
+import { contrastsOf, maxContrasts, normalized } from "./contrasts.ts";
 import { flatTerm, strengthOf, termsOf } from "./terms.ts";
 
 /** Candidate pairs are formed from this many of the strongest columns. */
@@ -41,7 +41,7 @@ export function isSearching(table: Table, { steps, signalToNoise }: TreeState): 
 }
 
 export function pairSearchSize(table: Table): StepSize {
-	const counts = mostContrasts(table, CELLS, CELLS);
+	const counts = maxContrasts(table, CELLS, CELLS);
 	const candidates = pairsSought(table) === 0 ? [] : pairsOf(largest(counts, CANDIDATE_COLUMNS));
 	const length = sumOf(candidates.map(([a, b]) => counts[a]! * counts[b]!)) * table.outputs;
 	return { length, touched: length };

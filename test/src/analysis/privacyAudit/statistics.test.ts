@@ -8,7 +8,7 @@ import {
 import { clopperPearsonUpper } from "../../../../src/analysis/privacyAudit/clopperPearson.ts";
 import { oneRunEpsilonLower, oneRunPValue } from "../../../../src/analysis/privacyAudit/oneRun.ts";
 import {
-	gaussianLeastFalsePositiveRate,
+	gaussianMinFalsePositiveRate,
 	oneRunGaussianEpsilonLower,
 	refutesTradeoff,
 } from "../../../../src/analysis/privacyAudit/oneRunTradeoff.ts";
@@ -155,7 +155,7 @@ describe("the audit from one run", () => {
 	});
 
 	it("refutes no curve when nothing was guessed or guesses are random", () => {
-		const curve = gaussianLeastFalsePositiveRate(0.5);
+		const curve = gaussianMinFalsePositiveRate(0.5);
 		expect(refutesTradeoff({ canaries: 100, guesses: 0, correct: 0 }, curve, 0.05)).toBe(false);
 		expect(refutesTradeoff({ canaries: 100, guesses: 100, correct: 50 }, curve, 0.05)).toBe(false);
 		expect(refutesTradeoff({ canaries: 100, guesses: 100, correct: 95 }, curve, 0.05)).toBe(true);

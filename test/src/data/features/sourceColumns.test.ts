@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { sourceColumns } from "../../../../src/data/features/sourceColumns.ts";
-import { datasetSchemaShape, placeWarning } from "../../../../src/data/schema.ts";
+import { columnOrderWarning, datasetSchemaShape } from "../../../../src/data/schema.ts";
 
 const label = { kind: "class", column: "outcome", classes: [0, 1] };
 const number = { kind: "number", bounds: [0, 1] };
@@ -59,9 +59,9 @@ describe("sourceColumns", () => {
 	});
 });
 
-describe("placeWarning", () => {
+describe("columnOrderWarning", () => {
 	it("says how to name the columns, to those who do not", () => {
-		expect(placeWarning(counted)).toMatch(/columns: \{ NAME: /);
-		expect(placeWarning(named)).toBeUndefined();
+		expect(columnOrderWarning(counted)).toMatch(/columns: \{ NAME: /);
+		expect(columnOrderWarning(named)).toBeUndefined();
 	});
 });

@@ -9,7 +9,7 @@ import { overSeeds, student95 } from "../../../../src/learning/measures/seeds.ts
 import { type Estimated, estimated, gap } from "../../../../src/learning/measures/shares.ts";
 import { Tally } from "../../../../src/learning/measures/tally.ts";
 import type { Measures } from "../../../../src/learning/measures/testMetrics.ts";
-import { type Figures, figuresOf } from "../../../../src/learning/measures/testMetrics.ts";
+import { type TestMetrics, testMetricsOf } from "../../../../src/learning/measures/testMetrics.ts";
 import { normalQuantile } from "../../../../src/privacy/accounting/gaussianTradeoff.ts";
 
 const reference: {
@@ -30,7 +30,7 @@ describe("exact measures", () => {
 	it.each(reference.cases)("are scikit-learn's with $classes classes, also from a tally", (predictions) => {
 		const tally = tallyFor(predictions.classes, 0, 2048);
 		tally.add({ predictions });
-		const tallied = figuresOf(tally, 0, { groups: [], sites: [] }).measures;
+		const tallied = testMetricsOf(tally, 0, { groups: [], sites: [] }).measures;
 		for (const [name, value] of Object.entries(predictions.measures)) {
 			expect(measure(predictions)).toMatchObject({ [name]: near(value) });
 			expect(tallied).toMatchObject({ [name]: { value: near(value) } });
@@ -55,7 +55,7 @@ describe("exact measures", () => {
 		});
 		const tally = tallyFor(2, 3, 16);
 		tally.add({ predictions, reference: other, groups: [0, 0, 0, 0, 1, 1] });
-		expect(figuresOf(tally, 0, { groups: ["a", "b", "empty"], sites: [] })).toMatchObject({
+		expect(testMetricsOf(tally, 0, { groups: ["a", "b", "empty"], sites: [] })).toMatchObject({
 			distance: { outputDistance: { value: near(0.1) }, accuracyLost: { value: near(1 / 6) } },
 			groups: {
 				each: [{ records: 4 }, { records: 2 }, { records: 0, measures: { accuracy: undefined } }],
@@ -106,7 +106,7 @@ describe("intervals", () => {
 		const tally = tallyFor(classes, 3, 16);
 		tally.add({ predictions, reference: model(2), groups });
 		if (noise > 0) tally.sums.set(tally.sums.map((sum) => sum + noise * normalQuantile(random())));
-		const figures: Figures = figuresOf(tally, noise ** 2, names);
+		const figures: TestMetrics = testMetricsOf(tally, noise ** 2, names);
 		const gaps = Object.entries(figures.groups!.gaps).map(([name, one]) => [`gap in ${name}`, one]);
 		return {
 			...figures.measures,

@@ -12,11 +12,11 @@ import { overSeeds } from "../../../../src/learning/measures/seeds.ts";
 import { Tally } from "../../../../src/learning/measures/tally.ts";
 import {
 	evaluationWorkerTasks,
-	type NoisedFigures,
+	type NoisedMetrics,
 } from "../../../../src/techniques/evaluation/evaluationRound.ts";
 import { checkedGroups } from "../../../../src/techniques/evaluation/groups.ts";
 import {
-	exactFigures,
+	exactMetrics,
 	exactTally,
 	type HeldOutRecords,
 } from "../../../../src/techniques/evaluation/heldOutPass.ts";
@@ -112,21 +112,21 @@ describe("at one site", () => {
 		const records = await recordsOf(2, (dose) => Number(dose > 60));
 		const models = [threshold, network(2, "softmax_regression", [0, 10, 0, -5])];
 		const right = records.doses.filter((dose) => dose < 50 || dose > 60).length;
-		expect(await exactFigures(records, { models, by })).toMatchObject({
+		expect(await exactMetrics(records, { models, by })).toMatchObject({
 			records: records.heldOutRows,
 			measures: { accuracy: { value: right / records.heldOutRows }, auc: { value: 1 } },
 			groups: { gaps: { positiveRate: { value: 1 } } },
 			distance: { outputDistance: { value: expect.closeTo(0, 6) } },
 		});
-		await expect(exactFigures({ ...records, heldOutRows: 5 }, { models, by })).rejects.toThrow("has changed");
-		await expect(exactFigures({ ...records, heldOutRows: 0 }, { models, by })).rejects.toThrow(
+		await expect(exactMetrics({ ...records, heldOutRows: 5 }, { models, by })).rejects.toThrow("has changed");
+		await expect(exactMetrics({ ...records, heldOutRows: 0 }, { models, by })).rejects.toThrow(
 			"no test records",
 		);
 	});
 
 	it("tells a regression's errors in the label's unit", async () => {
 		const models = [network(0, "linear_regression", [0.5, 0])];
-		const { measures } = await exactFigures(await recordsOf(0, (dose) => dose + 7), { models, by });
+		const { measures } = await exactMetrics(await recordsOf(0, (dose) => dose + 7), { models, by });
 		expect(measures.meanAbsoluteError?.value).toBeCloseTo(7, 3);
 		expect(measures.rootMeanSquaredError?.value).toBeCloseTo(7, 3);
 	});
@@ -204,7 +204,7 @@ describe("across sites", () => {
 		const state = jobPlan.initialState("job", new Uint8Array());
 		expect(jobPlan.answer!(state)).toBeUndefined();
 		const { result } = await evaluationWorkerTasks.apply(site, { round: 0, sum, survivors: 3, state });
-		const figures = jobPlan.answer!(result.state) as NoisedFigures;
+		const figures = jobPlan.answer!(result.state) as NoisedMetrics;
 		expect(figures.measures.accuracy?.value).toBeCloseTo(0.883, 1);
 		expect(figures.sites?.each[2]).toMatchObject({
 			name: sites[2],

@@ -17,7 +17,7 @@ import {
 import { ChunkFile, chunksOf } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import { commonRecords, writeCommonRecords } from "../../../../src/techniques/psi/lists/commonRecords.ts";
 import { hashesFrom, listKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
-import { matchedPlaces, sortedTags } from "../../../../src/techniques/psi/lists/matching.ts";
+import { matchedIndices, sortedTags } from "../../../../src/techniques/psi/lists/matching.ts";
 import { Partitions } from "../../../../src/techniques/psi/lists/partitions.ts";
 import { PlaceBits } from "../../../../src/techniques/psi/lists/placeBits.ts";
 
@@ -141,7 +141,7 @@ it("finds tags that two lists have in common, part by part", async () => {
 	};
 	const [own, others] = [tags.slice(0, 20_000), tags.slice(15_000).reverse()];
 	const size = { directory, keys: 2 ** 20 };
-	const matched = await matchedPlaces(inChunks(own), inChunks([...others, own[3]!, own[3]!]), size);
+	const matched = await matchedIndices(inChunks(own), inChunks([...others, own[3]!, own[3]!]), size);
 	expect(matched.count).toBe(5001);
 	for (const place of [3, 15_000, 19_999]) expect(matched.has(place)).toBe(true);
 	expect(matched.has(14_999)).toBe(false);

@@ -17,7 +17,7 @@ import {
 	initialState,
 } from "../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
-import { screeningRules } from "../../../../src/techniques/training/release/robustUpdate.ts";
+import { inputValidationRules } from "../../../../src/techniques/training/release/robustUpdate.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 import { digitsJob, digitsSites, emptySite, TestFederation, WHO } from "./federation.ts";
 
@@ -386,7 +386,7 @@ describe("compression in a job file", () => {
 			const job = digitsJob({ privacy: none, compression: { bits } });
 			const plan = planTraining(job, WHO);
 			const state = initialState(job, plan, "job", new Uint8Array(32));
-			const { normBound } = screeningRules(job, plan, state);
+			const { normBound } = inputValidationRules(job, plan, state);
 			expect(normBound).toBeLessThan(largestProjectedNorm(plan.encoding.modulusBits));
 			expect(plan.encoding.coordinateBound).toBeGreaterThanOrEqual(2 ** (bits - 1) - 1);
 		}
@@ -396,7 +396,7 @@ describe("compression in a job file", () => {
 		for (const compression of [{ bits: 2 }, { bits: 8 }, { coordinates: "random", share: 0.6 }]) {
 			const job = digitsJob({ model, privacy: none, aggregation: { updateNormBound: 0.05 }, compression });
 			const plan = planTraining(job, WHO);
-			const { coordinates, normBound } = screeningRules(
+			const { coordinates, normBound } = inputValidationRules(
 				job,
 				plan,
 				initialState(job, plan, "job", new Uint8Array(32)),

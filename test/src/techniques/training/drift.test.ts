@@ -10,7 +10,7 @@ import {
 import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
 import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
 import { decodeLocalState, encodeLocalState } from "../../../../src/techniques/training/local/localState.ts";
-import { commonParameterCount, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import { globalParameterCount, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
@@ -166,7 +166,7 @@ describe("the common state", () => {
 				{ personalization, ...(training.algorithm === "scaffold" ? {} : PLAIN) },
 			);
 			federation = await TestFederation.create(spec, lineSites(), WHO);
-			const count = commonParameterCount(federation.plan);
+			const count = globalParameterCount(federation.plan);
 			let other = federation.state;
 			for (let round = 0; round < 6; round++) {
 				const before = encodeGlobalState(other);
@@ -207,7 +207,7 @@ describe("control variates", () => {
 	it("come back whole from a state's bytes, and damaged ones are refused", async () => {
 		federation = await TestFederation.create(lineJob({ algorithm: "scaffold" }), lineSites(), WHO);
 		await federation.round();
-		const count = commonParameterCount(federation.plan);
+		const count = globalParameterCount(federation.plan);
 		const bytes = encodeGlobalState(federation.state);
 		expect(decodeGlobalState(bytes, count)).toEqual(federation.state);
 		const own = federation.own(0);

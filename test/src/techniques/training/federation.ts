@@ -19,7 +19,10 @@ import {
 	type Memory,
 } from "../../../../src/techniques/training/local/contribution.ts";
 import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
-import { type LocalState, NEW_SITE } from "../../../../src/techniques/training/local/localState.ts";
+import {
+	INITIAL_LOCAL_STATE,
+	type LocalState,
+} from "../../../../src/techniques/training/local/localState.ts";
 import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
 import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
 import { type GlobalState, initialState } from "../../../../src/techniques/training/release/globalState.ts";
@@ -148,7 +151,7 @@ export class TestFederation {
 
 	/** What a site keeps for itself. */
 	own(site: number): LocalState {
-		return this.#sites[site]!.memory.own ?? NEW_SITE;
+		return this.#sites[site]!.memory.own ?? INITIAL_LOCAL_STATE;
 	}
 
 	/** What a site keeps when the job is over. */

@@ -8,7 +8,7 @@ import {
 	type LocalState,
 } from "../../../../src/techniques/training/local/localState.ts";
 import { personalParameters } from "../../../../src/techniques/training/local/personalModel.ts";
-import { commonParameterCount, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import { globalParameterCount, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
@@ -152,7 +152,7 @@ describe("layers of a site's own", () => {
 		const decoded = decodeLocalState(encodeLocalState(own[1]!), counts);
 		expect(decoded.parameters).toEqual(own[1]!.parameters);
 		expect(decoded.evaluation).toEqual(own[1]!.evaluation);
-		expect(decodeGlobalState(encodeGlobalState(state), commonParameterCount(plan))).toEqual(state);
+		expect(decodeGlobalState(encodeGlobalState(state), globalParameterCount(plan))).toEqual(state);
 	});
 
 	it.each([

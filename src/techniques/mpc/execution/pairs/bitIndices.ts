@@ -8,7 +8,7 @@ import type { Circuit, Register } from "../../circuit.ts";
 /** Tables double with each bit. */
 const MAX_FACTORS = 4;
 
-export class BitPlaces {
+export class BitIndices {
 	readonly #circuit: Circuit;
 	/** The total number of random bits. */
 	readonly count: number;
@@ -45,7 +45,7 @@ export class BitPlaces {
 			const [{ length: factors }] = parts as [TableIndex];
 			if (factors === 0 || parts.some(({ length }) => length !== factors)) return undefined;
 			return Array.from({ length: factors }, (_, i) =>
-				joinedPlaces(parts.map((part) => part[i] as Int32Array)),
+				joinedIndices(parts.map((part) => part[i] as Int32Array)),
 			);
 		}
 		if (instruction?.op !== "multiply" || instruction.shift > 0) return undefined;
@@ -54,7 +54,7 @@ export class BitPlaces {
 	}
 }
 
-function joinedPlaces(parts: readonly Int32Array[]): Int32Array {
+function joinedIndices(parts: readonly Int32Array[]): Int32Array {
 	const all = new Int32Array(parts.reduce((sum, { length }) => sum + length, 0));
 	let at = 0;
 	for (const part of parts) {

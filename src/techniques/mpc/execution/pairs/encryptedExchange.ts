@@ -14,7 +14,7 @@ import {
 import { gathered, joined } from "../elements.ts";
 import { cheating, type Exchange } from "../openings.ts";
 import type { Factors } from "../preparation.ts";
-import { layoutOf, type Pass, type ProductGroup, type SlotPlaces } from "./slotLayout.ts";
+import { layoutOf, type Pass, type ProductGroup, type SlotIndices } from "./slotLayout.ts";
 
 const [MULTIPLIER, HOLDER] = [0, 1];
 const NOTHING = new Uint8Array();
@@ -66,7 +66,7 @@ function range(from: number, to: number): number[] {
 }
 
 /** @param factors each followed by a zero */
-function elementsAt({ field }: ProductRing, factors: Factors, { side, places }: SlotPlaces): BigUint64Array {
+function elementsAt({ field }: ProductRing, factors: Factors, { side, places }: SlotIndices): BigUint64Array {
 	return gathered(factors[side], field.words, places());
 }
 
@@ -123,7 +123,7 @@ class Holding extends Exchanging {
 		const opened: BigUint64Array[] = [];
 		for (const { vectors, replies } of turnsOf(pass)) {
 			const encrypted = vectors.map((vector) =>
-				this.#holder.encrypt(elementsAt(this.ring, factors, pass.vectors[vector] as SlotPlaces)),
+				this.#holder.encrypt(elementsAt(this.ring, factors, pass.vectors[vector] as SlotIndices)),
 			);
 			const received = yield [Buffer.concat(encrypted), NOTHING];
 			const parts = partsOf(

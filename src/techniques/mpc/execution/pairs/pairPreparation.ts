@@ -16,7 +16,7 @@ import type { Circuit, Register } from "../../circuit.ts";
 import { cutLike, gathered, joined } from "../elements.ts";
 import type { Exchange } from "../openings.ts";
 import { type Draft, type Factors, multiplied, type Preparation } from "../preparation.ts";
-import { BitPlaces } from "./bitIndices.ts";
+import { BitIndices } from "./bitIndices.ts";
 import { bitwiseProduct } from "./bitwiseProduct.ts";
 import { type EncryptedExchange, encryptedExchange } from "./encryptedExchange.ts";
 import { encryptedGroups, type RegisterGroup } from "./preparedProducts.ts";
@@ -35,7 +35,7 @@ export class PairPreparation implements Preparation {
 	readonly #circuit: Circuit;
 	readonly #tables: TableExchange;
 	readonly #encrypted: EncryptedExchange | undefined;
-	readonly #places: BitPlaces;
+	readonly #places: BitIndices;
 	/** The Lagrange weight that turns a Shamir share into an additive share. */
 	readonly #weight: bigint;
 	/** This party's XOR shares of all random bits. */
@@ -55,7 +55,7 @@ export class PairPreparation implements Preparation {
 		this.#circuit = circuit;
 		this.#tables = tableExchange(field, party, context);
 		this.#encrypted = ring && encryptedExchange(ring, party, context);
-		this.#places = new BitPlaces(circuit);
+		this.#places = new BitIndices(circuit);
 		this.#weight = field.weightsAt(0, [1, 2])[party] as bigint;
 		this.#bits = randomBytes(this.#places.count).map((byte) => byte & 1);
 	}

@@ -4,14 +4,14 @@ import { FIELDS } from "../../../../../crypto/mpc/fields/field.ts";
 import { productSizes, SLOTS } from "../../../../../crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit } from "../../circuit.ts";
 import { scheduleOf } from "../schedule.ts";
-import { BitPlaces } from "./bitIndices.ts";
+import { BitIndices } from "./bitIndices.ts";
 import { turnsOf } from "./encryptedExchange.ts";
 import { encryptedGroups } from "./preparedProducts.ts";
 import { layoutOf } from "./slotLayout.ts";
 
 /** Returns the size of each message in bytes, excluding a few kilobytes of oblivious transfer setup. */
 export function preparationMessages(circuit: Circuit, { preparations } = scheduleOf(circuit)): number[] {
-	const places = new BitPlaces(circuit);
+	const places = new BitIndices(circuit);
 	const field = FIELDS[circuit.field];
 	const sizes = productSizes(field);
 	const bits = field.modulus.toString(2).length;

@@ -5,7 +5,7 @@
 import { SLOTS } from "../../../../../crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 import { scheduleOf } from "../schedule.ts";
-import { BitPlaces } from "./bitIndices.ts";
+import { BitIndices } from "./bitIndices.ts";
 import { costOf, layoutOf, type ProductGroup } from "./slotLayout.ts";
 
 /**
@@ -28,7 +28,7 @@ export interface RegisterGroup extends ProductGroup {
 /** Returns the groups of one preprocessing round that are computed with homomorphic encryption. */
 export function encryptedGroups(
 	circuit: Circuit,
-	places: BitPlaces,
+	places: BitIndices,
 	registers: readonly Register[],
 ): readonly RegisterGroup[] {
 	const groups = new Map<string, RegisterGroup>();
@@ -75,6 +75,6 @@ function joinedWhereCheaper({ instructions }: Circuit, group: RegisterGroup): Re
 
 /** Whether two parties need a `ProductRing` for a circuit. */
 export function needsEncryption(circuit: Circuit, { preparations } = scheduleOf(circuit)): boolean {
-	const places = new BitPlaces(circuit);
+	const places = new BitIndices(circuit);
 	return preparations.some((registers) => encryptedGroups(circuit, places, registers).length > 0);
 }

@@ -15,14 +15,14 @@ export interface ProductGroup extends MatrixShape {
 }
 
 /** Maps a vector's slots to indices in the concatenated factors. The index past the end stands for zero. */
-export interface SlotPlaces {
+export interface SlotIndices {
 	readonly side: Side;
 	readonly places: () => readonly number[];
 }
 
 export interface Reply {
 	/** The multiplier of each encrypted vector, by the vector's index. */
-	readonly terms: ReadonlyMap<number, SlotPlaces>;
+	readonly terms: ReadonlyMap<number, SlotIndices>;
 	/** The number of slots in use. */
 	readonly slots: number;
 	/** The number of adjacent slots that add up to one result. */
@@ -31,7 +31,7 @@ export interface Reply {
 
 /** Vectors and replies that together give each result, or half of it. */
 export interface Pass {
-	readonly vectors: readonly SlotPlaces[];
+	readonly vectors: readonly SlotIndices[];
 	/** Ordered by their last vector. */
 	readonly replies: readonly Reply[];
 	/** The index of each product element among the results of all replies. */
@@ -82,10 +82,10 @@ function resultsWithBoth({ count, rows, inner, columns, isSquare }: ProductGroup
 			if (k >= inner) return count * inner * (side === "left" ? rows : columns);
 			return side === "left" ? line * inner + k : (product * inner + k) * columns + column;
 		});
-	const vectors: SlotPlaces[] = [];
+	const vectors: SlotIndices[] = [];
 	const replies: Reply[] = [];
 	for (let first = 0; first < results; first += atOnce) {
-		const terms = new Map<number, SlotPlaces>();
+		const terms = new Map<number, SlotIndices>();
 		for (let step = 0; step < steps; step++)
 			for (const side of sides) {
 				const other = otherThan(side);
@@ -120,10 +120,10 @@ function resultsWithOne(group: ProductGroup, side: Side, slots: number): Pass | 
 		if (line >= many || k >= inner) return count * many * inner;
 		return of === "left" ? (product * rows + line) * inner + k : (product * inner + k) * columns + line;
 	};
-	const vectors: SlotPlaces[] = [];
+	const vectors: SlotIndices[] = [];
 	const replies: Reply[] = [];
 	for (let block = 0; block < blocks; block++) {
-		const terms = Array.from({ length: parts }, () => new Map<number, SlotPlaces>());
+		const terms = Array.from({ length: parts }, () => new Map<number, SlotIndices>());
 		const places = (of: Side, step: number, part: number) => () =>
 			Array.from({ length: linesIn(block) * copies * neighbours }, (_, slot) => {
 				const pair = Math.floor(slot / neighbours);

@@ -4,7 +4,7 @@ import type { Bit, Bits, Row } from "../../../../../crypto/mpc/circuits/circuit.
 import { add, constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
 import { groupCount, groupKeys, groupNames, groupsSchema } from "../../programs/common/recordGroups.ts";
 import { columnList } from "../../revealed.ts";
-import { comparedSchema, comparedText, siteTotals, TOTAL_BITS } from "../compared.ts";
+import { comparedSchema, comparedText, localTotals, TOTAL_BITS } from "../compared.ts";
 import { lanesToOrder, largestOf } from "../order.ts";
 import type { GarbledProgram } from "../program.ts";
 import type { ProgramCircuit } from "../programCircuit.ts";
@@ -56,7 +56,7 @@ export const largestGroups: GarbledProgram<Choice> = {
 	},
 	inputs: (choice, records) => {
 		const { by, compared } = choice;
-		const site = siteTotals(records, choice, compared.measure === "records" ? undefined : compared);
+		const site = localTotals(records, choice, compared.measure === "records" ? undefined : compared);
 		const padded = (numbers: Float64Array) => {
 			const all = new Float64Array(lanesFor(by));
 			all.set(numbers);

@@ -7,8 +7,8 @@ import type { Bit, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
 import { constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
 import { rangeOf } from "../../../queries/localVector.ts";
 import type { QueryRecords } from "../../../queries/records.ts";
-import { FINE_STEPS, groupKeys, STEPS, siteGroups } from "../../programs/common/recordGroups.ts";
-import { comparedSchema, comparedText, siteTotals, TOTAL_BITS } from "../compared.ts";
+import { FINE_STEPS, groupKeys, localGroups, STEPS } from "../../programs/common/recordGroups.ts";
+import { comparedSchema, comparedText, localTotals, TOTAL_BITS } from "../compared.ts";
 import type { GarbledProgram } from "../program.ts";
 
 const schema = z.strictObject({
@@ -51,11 +51,11 @@ function comparedNumber(choice: Choice, records: QueryRecords): number {
 	const { compared, minimumRecords } = choice;
 	if (compared.measure !== "mean") {
 		const summed = compared.measure === "records" ? undefined : compared;
-		const { records: counts, totals } = siteTotals(records, choice, summed);
+		const { records: counts, totals } = localTotals(records, choice, summed);
 		return (counts[0] as number) < minimumRecords ? 0 : (totals[0] as number);
 	}
 	const { column, bounds } = compared;
-	const sums = siteGroups(records, choice, { column, bounds, ...rangeOf(compared) });
+	const sums = localGroups(records, choice, { column, bounds, ...rangeOf(compared) });
 	const count = sums.records[0] as number;
 	const deviations = (sums.deviations[0] as number) + (sums.deviationsRest[0] as number) / FINE_STEPS;
 	// Far coarser than the error of the sum, so that equal means tie.

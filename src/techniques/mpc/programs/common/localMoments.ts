@@ -23,20 +23,20 @@ export const measures = z
 	);
 
 /** @param inputs the names that the circuit asks for, which show whether it is joined, noised or exact */
-export function siteInputs(
+export function localInputs(
 	columns: readonly Measure[],
 	limits: GroupLimits & { readonly where: readonly Condition[] },
 	records: QueryRecords,
 	inputs: readonly string[],
 ): Readonly<Record<string, Float64Array>> {
-	if (inputs.includes("table")) return siteTable(columns, records);
+	if (inputs.includes("table")) return localTable(columns, records);
 	if (inputs.includes("products")) {
 		const unit = 2 ** NOISED_BITS;
-		return siteMoments(columns, limits.where, records, (deviation) => Math.round(deviation * unit));
+		return localMomentsOf(columns, limits.where, records, (deviation) => Math.round(deviation * unit));
 	}
 	// The sums are rounded, not the values: that keeps the digits of narrow data within wide bounds.
 	const cap = capOf(limits);
-	const { records: count, sums, products } = siteMoments(columns, limits.where, records, (one) => one);
+	const { records: count, sums, products } = localMomentsOf(columns, limits.where, records, (one) => one);
 	const unit = 2 ** momentBits(cap);
 	const rounded = (sum: number) => Math.round(clamp(sum, [-count[0]!, count[0]!]) * unit);
 	return momentInputs({ records: count, sums: sums.map(rounded), products: products.map(rounded) }, cap);
@@ -50,7 +50,7 @@ function deviationsIn(records: QueryRecords, measured: Measure): (row: number) =
 }
 
 /** The columns that this organization has, by records. Those of others, and missing values, are 0. */
-function siteTable(
+function localTable(
 	columns: readonly Measure[],
 	records: QueryRecords,
 ): Record<"table" | "has" | "hasGaps", Float64Array> {
@@ -71,7 +71,7 @@ function siteTable(
 }
 
 /** The moments of the complete records that match. @param encode turns a deviation into the number that is summed */
-function siteMoments(
+function localMomentsOf(
 	columns: readonly Measure[],
 	where: readonly Condition[],
 	records: QueryRecords,

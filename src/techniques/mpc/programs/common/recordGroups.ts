@@ -69,7 +69,7 @@ export function deviationOf(value: number, { bounds, centre, halfWidth }: Omit<M
 	return clamp((clamp(value, bounds) - centre) / halfWidth, [-1, 1]);
 }
 
-export interface GroupQuestion {
+export interface GroupQuery {
 	readonly where: readonly Condition[];
 	readonly by?: readonly Dimension[];
 }
@@ -95,11 +95,11 @@ export function groupNames(dimensions: readonly Dimension[]): Record<string, str
  * in {@link FINE_STEPS}.
  * @throws AlthingError `query.*`, about columns only
  */
-export function siteGroups(
+export function localGroups(
 	records: QueryRecords,
-	{ where, by = [] }: GroupQuestion,
+	{ where, by = [] }: GroupQuery,
 	measure?: Measure,
-): SiteGroups {
+): LocalGroups {
 	const zeros = () => new Float64Array(groupCount(by));
 	const [counts, deviations, squares] = [zeros(), zeros(), zeros()];
 	const [deviationsRest, squaresRest] = [zeros(), zeros()];
@@ -136,7 +136,7 @@ function addSteps(wholes: Float64Array, rests: Float64Array, group: number, step
 	rests[group]! += steps - whole;
 }
 
-export type SiteGroups = Readonly<Record<GroupSum | "deviationsRest" | "squaresRest", Float64Array>>;
+export type LocalGroups = Readonly<Record<GroupSum | "deviationsRest" | "squaresRest", Float64Array>>;
 
 /** The sums of a group. Counts are in records, and the others in {@link STEPS}. */
 export type GroupSum = "records" | "deviations" | "squares";

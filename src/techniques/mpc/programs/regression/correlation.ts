@@ -10,7 +10,7 @@ import { upperIndex } from "../../arithmetic/semidefinite.ts";
 import type { Opened, Program } from "../../program.ts";
 import { columnList, ROUNDING_TRACE, thresholdBit } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
-import { measures, siteInputs } from "../common/localMoments.ts";
+import { localInputs, measures } from "../common/localMoments.ts";
 import { withSpread } from "../common/noiseSpread.ts";
 import { groupKeys } from "../common/recordGroups.ts";
 import { COARSE_VALUES, constantColumns, tooMuchNoise, wideBounds } from "../common/resultWarnings.ts";
@@ -48,7 +48,7 @@ export const correlation: Program<Choice> = {
 			else openCorrelations(circuit, choice);
 		},
 	],
-	inputs: (choice, records, inputs) => siteInputs(choice.columns, choice, records, inputs),
+	inputs: (choice, records, inputs) => localInputs(choice.columns, choice, records, inputs),
 	revealed: ({ columns, minimumRecords }, isPrivate) =>
 		isPrivate
 			? [revealedMoments(columns)]

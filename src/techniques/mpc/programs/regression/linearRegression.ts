@@ -13,7 +13,7 @@ import { upperIndex, upperPairs } from "../../arithmetic/semidefinite.ts";
 import type { Program } from "../../program.ts";
 import { columnList, ROUNDING_TRACE, thresholdBit } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
-import { type Measure, measure, measures, siteInputs } from "../common/localMoments.ts";
+import { localInputs, type Measure, measure, measures } from "../common/localMoments.ts";
 import { groupKeys } from "../common/recordGroups.ts";
 import { diagonalOf } from "../common/validatedMoments.ts";
 import { sumColumns } from "./columnSums.ts";
@@ -62,7 +62,7 @@ export const linearRegression: Program<Choice> = {
 			else openSolution(circuit, choice);
 		},
 	],
-	inputs: (choice, records, inputs) => siteInputs(columnsOf(choice), choice, records, inputs),
+	inputs: (choice, records, inputs) => localInputs(columnsOf(choice), choice, records, inputs),
 	revealed(choice, isPrivate) {
 		if (isPrivate) return [revealedMoments(columnsOf(choice))];
 		const { target, features, minimumRecords } = choice;

@@ -16,7 +16,7 @@ import {
 	groupKeys,
 	groupNames,
 	groupsSchema,
-	siteGroups,
+	localGroups,
 } from "../common/recordGroups.ts";
 import { openedGroups, openGroups, revealedGroups, told } from "./groupSums.ts";
 
@@ -35,7 +35,7 @@ export const histogram: Program<z.infer<typeof histogramSchema>> = {
 	schema: histogramSchema,
 	field: "p127",
 	stages: (choice) => [(circuit) => openGroups(circuit, groupCount(choice.by), ["records"], choice)],
-	inputs: (choice, records) => siteGroups(records, choice),
+	inputs: (choice, records) => localGroups(records, choice),
 	revealed: (choice, isPrivate) =>
 		revealedGroups(
 			`the number of records in each group of ${columnList(choice.by)} over all organizations`,
@@ -62,7 +62,7 @@ export const groupBy: Program<z.infer<typeof groupBySchema>> = {
 	schema: groupBySchema,
 	field: "p127",
 	stages: (choice) => [(circuit) => openGroups(circuit, groupCount(choice.by), SUMS, choice)],
-	inputs: (choice, records) => siteGroups(records, choice, { ...choice, ...rangeOf(choice) }),
+	inputs: (choice, records) => localGroups(records, choice, { ...choice, ...rangeOf(choice) }),
 	revealed: (choice, isPrivate) =>
 		revealedGroups(
 			`the number of records and the sum, mean and variance of ${choice.column} in each group of ${columnList(choice.by)} over all organizations`,

@@ -10,7 +10,7 @@ import {
 	capOf,
 	FINE_STEPS,
 	type GroupLimits,
-	type GroupQuestion,
+	type GroupQuery,
 	type GroupSum,
 	STEPS,
 } from "../common/recordGroups.ts";
@@ -79,7 +79,7 @@ function fineName(name: GroupSum): string {
  */
 export function revealedGroups(
 	what: string,
-	{ minimumRecords, by }: Pick<GroupLimits, "minimumRecords"> & Pick<GroupQuestion, "by">,
+	{ minimumRecords, by }: Pick<GroupLimits, "minimumRecords"> & Pick<GroupQuery, "by">,
 	isPrivate: boolean,
 ): Revealed[] {
 	if (isPrivate) return [{ id: "result", what }];

@@ -6,7 +6,7 @@ import { meanAnswer, varianceAnswer } from "../../../queries/moments.ts";
 import type { QueryRecords } from "../../../queries/records.ts";
 import { boundsSchema, columnName } from "../../../queries/spec.ts";
 import type { Program } from "../../program.ts";
-import { groupKeys, type SiteGroups, siteGroups } from "../common/recordGroups.ts";
+import { groupKeys, type LocalGroups, localGroups } from "../common/recordGroups.ts";
 import { openedGroups, openGroups, revealedGroups, told } from "./groupSums.ts";
 
 const keys = { column: columnName, bounds: boundsSchema, ...groupKeys };
@@ -20,7 +20,7 @@ export const mean: Program<z.infer<typeof meanSchema>> = {
 	schema: meanSchema,
 	field: "p127",
 	stages: (choice) => [(circuit) => openGroups(circuit, 1, ["records", "deviations"], choice)],
-	inputs: siteSums,
+	inputs: localSums,
 	revealed: (choice, isPrivate) =>
 		revealedGroups(
 			`the number of records and the sum and mean of ${choice.column} over all organizations`,
@@ -41,7 +41,7 @@ export const variance: Program<z.infer<typeof varianceSchema>> = {
 	schema: varianceSchema,
 	field: "p127",
 	stages: (choice) => [(circuit) => openGroups(circuit, 1, ["records", "deviations", "squares"], choice)],
-	inputs: siteSums,
+	inputs: localSums,
 	revealed: (choice, isPrivate) =>
 		revealedGroups(
 			`the number of records and the sum, mean and variance of ${choice.column} over all organizations`,
@@ -67,6 +67,6 @@ export const variance: Program<z.infer<typeof varianceSchema>> = {
 	},
 };
 
-function siteSums(choice: Column, records: QueryRecords): SiteGroups {
-	return siteGroups(records, choice, { ...choice, ...rangeOf(choice) });
+function localSums(choice: Column, records: QueryRecords): LocalGroups {
+	return localGroups(records, choice, { ...choice, ...rangeOf(choice) });
 }

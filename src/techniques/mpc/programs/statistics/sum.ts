@@ -4,7 +4,7 @@ import { linearEstimate } from "../../../queries/estimate.ts";
 import { sumScale } from "../../../queries/localVector.ts";
 import { boundsSchema, columnName } from "../../../queries/spec.ts";
 import type { Program } from "../../program.ts";
-import { groupKeys, siteGroups } from "../common/recordGroups.ts";
+import { groupKeys, localGroups } from "../common/recordGroups.ts";
 import { openedGroups, openGroups, revealedGroups, told } from "./groupSums.ts";
 
 const schema = z.strictObject({
@@ -22,7 +22,7 @@ export const sum: Program<z.infer<typeof schema>> = {
 	stages: (choice) => [(circuit) => openGroups(circuit, 1, ["deviations"], choice)],
 	// Deviations from 0: one record moves the sum by its largest value at most.
 	inputs: (choice, records) => ({
-		...siteGroups(records, choice, { ...choice, centre: 0, halfWidth: sumScale(choice) }),
+		...localGroups(records, choice, { ...choice, centre: 0, halfWidth: sumScale(choice) }),
 	}),
 	revealed: (choice, isPrivate) =>
 		revealedGroups(`the sum of ${choice.column} over all organizations' records`, choice, isPrivate),

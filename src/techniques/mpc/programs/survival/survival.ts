@@ -15,7 +15,7 @@ import type { Spread } from "../common/noiseSpread.ts";
 import { capOf } from "../common/recordGroups.ts";
 import { noisedCurves } from "./noisedSurvival.ts";
 import { CURVE_BITS, MAX_AMBIGUITY, openCurves, surplusBits, TEST_BITS } from "./survivalCircuit.ts";
-import { gridOf, groupsOf, siteEnds } from "./survivalGrid.ts";
+import { gridOf, groupsOf, localEnds } from "./survivalGrid.ts";
 import { type SurvivalChoice, survivalSchema } from "./survivalKeys.ts";
 import {
 	ambiguousOrder,
@@ -47,8 +47,8 @@ export const survival: Program<SurvivalChoice> = {
 	],
 	inputs: (choice, records, names) =>
 		names.includes("ends")
-			? { ends: siteEnds(choice, records, true) }
-			: countInputs("fineEnds", siteEnds(choice, records, false)),
+			? { ends: localEnds(choice, records, true) }
+			: countInputs("fineEnds", localEnds(choice, records, false)),
 	revealed,
 	result(choice, opened) {
 		// Earlier versions stored `ends` and `curves`.

@@ -40,7 +40,7 @@ export function groupsOf({ by }: SurvivalChoice): readonly string[] {
  * a cell, and censorings inside it. A noised job has no third kind: it moves those to the nearer end, which is the
  * actuarial estimate on average. Records that are observed beyond the last time are censored there.
  */
-export function siteEnds(choice: SurvivalChoice, records: QueryRecords, isNoised: boolean): Float64Array {
+export function localEnds(choice: SurvivalChoice, records: QueryRecords, isNoised: boolean): Float64Array {
 	const { parts, cells } = gridOf(choice, isNoised);
 	const kinds = isNoised ? 2 : 3;
 	const ends = new Float64Array(groupsOf(choice).length * kinds * cells);

@@ -9,7 +9,7 @@ import { MAX_PARTIES_WITH_INTEGERS } from "../../circuit.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { guardBits } from "./lengthChecks.ts";
 import { FINE_BITS, fineInputs } from "./logisticRows.ts";
-import { featureNames, rowsOf, siteRows, trainingKeys } from "./trainingRecords.ts";
+import { featureNames, localRows, rowsOf, trainingKeys } from "./trainingRecords.ts";
 
 /** The penalty of a classifier whose job states none, and the least one that the approximate solvers can work with. */
 export const CLASSIFIER_L2 = 0.001;
@@ -118,9 +118,9 @@ export function trainingInputs(
 	};
 	const hasTarget = rowFilter(records, [], [choice.positive.column]);
 	const width = featureNames(choice, description).length + 1;
-	const { training, testing } = siteRows(records, choice, description, 1, targets, hasTarget, FINE_BITS);
+	const { training, testing } = localRows(records, choice, description, 1, targets, hasTarget, FINE_BITS);
 	return {
-		...siteRows(records, choice, description, 1, targets, hasTarget),
+		...localRows(records, choice, description, 1, targets, hasTarget),
 		...fineInputs("training", training, width),
 		...fineInputs("testing", testing, width),
 	};

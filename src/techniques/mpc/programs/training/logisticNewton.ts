@@ -35,7 +35,7 @@ export interface NewtonFit {
 }
 
 /** The most that a fitted model can give a row of features in [-1, 1]. */
-export function largestFittedScore(width: number): number {
+export function maxFittedScore(width: number): number {
 	return 2.5 * width * MAX_COEFFICIENT * MAX_FACTOR;
 }
 

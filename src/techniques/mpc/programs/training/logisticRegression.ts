@@ -13,10 +13,10 @@ import type { StageCircuit } from "../../stageCircuit.ts";
 import { diverged } from "../common/resultWarnings.ts";
 import { requireExactJob } from "./exactOnly.ts";
 import { CLASSIFIER_L2, IRLS_STEPS, logisticKeys, takesIrls, trainingInputs } from "./logisticKeys.ts";
-import { COEFFICIENT_BITS, largestFittedScore, type NewtonFit, newtonFit } from "./logisticNewton.ts";
+import { COEFFICIENT_BITS, maxFittedScore, type NewtonFit, newtonFit } from "./logisticNewton.ts";
 import { joinedRows, labeledRows } from "./logisticRows.ts";
 import { logisticTable } from "./logisticTable.ts";
-import { DIVERGED, largestScore, trained } from "./logisticTraining.ts";
+import { DIVERGED, maxScore, trained } from "./logisticTraining.ts";
 import { featureNames, hasFullBatches, revealedByTraining, rowsOf, sharedRows } from "./trainingRecords.ts";
 
 const schema = z
@@ -74,7 +74,7 @@ function openFits(circuit: StageCircuit, choice: Choice, width: number): void {
 	circuit.output("isConverged", classifier.isConverged.vector);
 	circuit.output("coefficients", classifier.coefficients.vector);
 	if (testing !== undefined) {
-		const { right, records } = tested(testing, classifier.coefficients, largestFittedScore(width));
+		const { right, records } = tested(testing, classifier.coefficients, maxFittedScore(width));
 		circuit.output("right", right.vector);
 		circuit.output("tested", records.vector);
 	}
@@ -107,7 +107,7 @@ function openApproximate(circuit: StageCircuit, choice: Choice, description: Dat
 	const { testing } = rowsOf(choice);
 	if (testing === 0) return;
 	const rows = sharedRows(circuit, "testing", testing, coefficients.length, 1);
-	const { right, records } = tested(rows, coefficients, largestScore(choice));
+	const { right, records } = tested(rows, coefficients, maxScore(choice));
 	circuit.output("right", right.times(isBounded).vector);
 	circuit.output("tested", records.vector);
 }

@@ -8,7 +8,7 @@
  *
  * The wide sigmoid approximation holds far beyond the scores that training reaches. The narrow polynomial
  * leaves [0, 1] for scores beyond 8, which well-separated classes produce, and the model may then diverge. So
- * a step starts from the current model only if no possible record scores above {@link largestScore}, and from
+ * a step starts from the current model only if no possible record scores above {@link maxScore}, and from
  * zeros otherwise (lengthChecks.ts). Any output derived from the model must be multiplied by
  * {@link TrainedModel.isBounded}.
  */
@@ -29,7 +29,7 @@ export const DIVERGED = "the training diverged: use sigmoid: wide, a smaller rat
 const MAX_NARROW_SCORE = 64;
 
 /** Returns the largest score of any record for which all values fit their masks. */
-export function largestScore({ sigmoid }: Pick<LogisticChoice, "sigmoid">): number {
+export function maxScore({ sigmoid }: Pick<LogisticChoice, "sigmoid">): number {
 	return sigmoid === "narrow" ? MAX_NARROW_SCORE : WIDE_RANGE;
 }
 
@@ -56,7 +56,7 @@ export function trained(
 	const { steps = APPROXIMATE_STEPS, batches, l2 = CLASSIFIER_L2, solver = "newton" } = choice;
 	const width = featureNames(choice, description).length + 1;
 	const rate = choice.rate ?? (solver === "newton" ? 1 : 4 / width);
-	const largest = largestScore(choice);
+	const largest = maxScore(choice);
 	const largestLength = largest / Math.sqrt(width);
 	const largestError = choice.sigmoid === "narrow" ? sigmoidBounds(largest).value + 1 : 2;
 	const largestGradient = largestError * rate * Math.sqrt(width);

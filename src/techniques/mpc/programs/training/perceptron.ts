@@ -25,10 +25,10 @@ import {
 	FEATURE_BITS,
 	featureNames,
 	hasFullBatches,
+	localRows,
 	revealedByTraining,
 	rowsOf,
 	sharedRows,
-	siteRows,
 	trainingKeys,
 } from "./trainingRecords.ts";
 
@@ -100,7 +100,7 @@ export const perceptron: Program<Choice> = {
 		const targets = (row: number, into: Float64Array) => {
 			into[category(row)] = 1;
 		};
-		return siteRows(
+		return localRows(
 			records,
 			choice,
 			description,

@@ -26,9 +26,9 @@ import {
 	takesIrls,
 	trainingInputs,
 } from "./logisticKeys.ts";
-import { largestFittedScore, newtonFit } from "./logisticNewton.ts";
+import { maxFittedScore, newtonFit } from "./logisticNewton.ts";
 import { FINE_BITS, fineInputs, fineRows, labeledRows } from "./logisticRows.ts";
-import { DIVERGED, largestScore, trained } from "./logisticTraining.ts";
+import { DIVERGED, maxScore, trained } from "./logisticTraining.ts";
 import {
 	FEATURE_BITS,
 	featureNames,
@@ -152,14 +152,14 @@ function accurateScores(circuit: StageCircuit, choice: Choice, width: number): S
 	const { coefficients, isConverged } = newtonFit(training, l2, steps);
 	circuit.output("isConverged", isConverged.vector);
 	const rows = fineRows(circuit, "scored", sharedRowCap(choice.recordsPerSite), width).features;
-	return { rows, scores: scoresOf(rows, coefficients, largestFittedScore(width)) };
+	return { rows, scores: scoresOf(rows, coefficients, maxFittedScore(width)) };
 }
 
 function approximateScores(circuit: StageCircuit, choice: Choice, description: DatasetSchema): Scored {
 	const { coefficients, isBounded } = trained(circuit, { ...choice, heldOut: 0 }, description);
 	circuit.output("isBounded", isBounded.vector);
 	const rows = sharedFeatures(circuit, "scored", sharedRowCap(choice.recordsPerSite) * coefficients.length);
-	return { rows, scores: scoresOf(rows, coefficients, largestScore(choice)).times(isBounded) };
+	return { rows, scores: scoresOf(rows, coefficients, maxScore(choice)).times(isBounded) };
 }
 
 function scoresOf(rows: Numbers, coefficients: Numbers, largest: number): Numbers {

@@ -143,7 +143,7 @@ export type TrainingInputs = Readonly<
  * @param bits fractional bits of a feature
  * @throws AlthingError `mpc.many_records`
  */
-export function siteRows(
+export function localRows(
 	records: QueryRecords,
 	choice: TrainingChoice,
 	description: DatasetSchema,

@@ -14,12 +14,12 @@ import type { PrivacyChoice } from "../../job/privacyChoice.ts";
 import { reachOfRecord } from "../recordReach.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
 import { METRICS, type PlanOutline, plannedEvaluations } from "../trainingPlan.ts";
-import { FINE_GRID, withSiteEncoding } from "./unprotectedPlan.ts";
+import { FINE_GRID, withLocalEncoding } from "./unprotectedPlan.ts";
 
 /** More steps would make a round impractically long. */
 const MAX_LOCAL_STEPS = 100_000;
 
-type SiteNoise = Extract<PrivacyChoice, { mechanism: "site_gaussian" }>;
+type LocalNoise = Extract<PrivacyChoice, { mechanism: "site_gaussian" }>;
 
 /** Returns the number of DP-SGD steps per round. */
 export function privateLocalSteps(localEpochs: number, samplingRate: number): number {
@@ -32,7 +32,7 @@ export function privateLocalSteps(localEpochs: number, samplingRate: number): nu
  */
 export function planLocalNoise(
 	outline: PlanOutline,
-	privacy: SiteNoise,
+	privacy: LocalNoise,
 	spec: ResolvedJobSpec,
 	who: Participation,
 ): TrainingPlan {
@@ -70,11 +70,11 @@ export function planLocalNoise(
 			maximumContributors: who.participants,
 			perSiteBound: FINE_GRID,
 			largestNoiseMultiplier:
-				largestSiteNoise(evaluationMultiplier * Math.sqrt(METRICS), length) * Math.sqrt(who.participants),
+				maxLocalNoise(evaluationMultiplier * Math.sqrt(METRICS), length) * Math.sqrt(who.participants),
 			modulusBits: 32,
 			finest: true,
 		});
-	const plan = withSiteEncoding(outline, spec, who, fineGrid);
+	const plan = withLocalEncoding(outline, spec, who, fineGrid);
 	const grid = plan.figures.kind === "limbs" ? plan.figures.encoding : plan.encoding;
 	const sigmaAt = (unit: number): number =>
 		sigmaFor({
@@ -106,7 +106,7 @@ export function localStepNoise(
 		clippingNorm: reachOfRecord(clippingNorm, expectedBatch),
 		maximumContributors: 1,
 		perSiteBound: Math.max(16, expectedBatch),
-		largestNoiseMultiplier: largestSiteNoise(noiseMultiplier, parameterCount),
+		largestNoiseMultiplier: maxLocalNoise(noiseMultiplier, parameterCount),
 		modulusBits: 32,
 	});
 	return { grid, sigma: sigmaFor({ noiseMultiplier, sensitivity: grid.sensitivity }) };
@@ -116,7 +116,7 @@ export function localStepNoise(
  * Bounds sigma over the sensitivity when one participant adds all the noise. The encoding needs this much
  * headroom.
  */
-function largestSiteNoise(noiseMultiplier: number, length: number): number {
+function maxLocalNoise(noiseMultiplier: number, length: number): number {
 	return largestNoiseMultiplier({
 		noiseMultiplier,
 		length,

@@ -7,7 +7,7 @@ import { AlthingError } from "../../../../../crypto/error.ts";
 import { isModulusBits } from "../../../../../crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "../../../../../crypto/masking/signProjection.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
-import { largestSample } from "../recordReach.ts";
+import { maxSampleSize } from "../recordReach.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
 
 /**
@@ -35,7 +35,7 @@ export function sharedNoiseBound(
 ): number {
 	const isRecord = "unit" in privacy && privacy.unit === "record";
 	// One participant may hold all of a round's records.
-	const units = isRecord ? largestSample(training.expectedBatch ?? 0) : 1;
+	const units = isRecord ? maxSampleSize(training.expectedBatch ?? 0) : 1;
 	const deviation = Math.max(...noise.map(({ parameterSigma }) => parameterSigma));
 	const root = Math.sqrt(layout.update);
 	return CERTAINTY * (units * encoding.sensitivity + root + deviation * (root + SHARE_TAIL));

@@ -34,7 +34,7 @@ import { laidOut, type PlanOutline, plannedEvaluations, type RoundNoise } from "
 const CLIENT_EVALUATION_RATIO = 2;
 
 /** The minimum number of gradients that one participant's encoded sum has room for. */
-const MIN_SITE_BATCH = 16;
+const MIN_LOCAL_BATCH = 16;
 
 /** A level of the schedule, with its calibrated noise multipliers. */
 type Level = Pick<RoundNoise, "noiseMultiplier" | "evaluationMultiplier">;
@@ -179,7 +179,7 @@ function smallestVector(
  */
 function updateBound({ compression }: PlanOutline, perSiteBound: number, share: number): number {
 	if (compression === undefined || !compression.rotated) return perSiteBound;
-	const norm = Math.min(perSiteBound, Math.max(MIN_SITE_BATCH, 2 * share));
+	const norm = Math.min(perSiteBound, Math.max(MIN_LOCAL_BATCH, 2 * share));
 	return norm * rangeOfCoordinates(compression);
 }
 
@@ -282,7 +282,7 @@ function reachOf(
 		privacy.clipping === "adaptive" ? Math.sqrt(1 + (withinUnit * withinUnit) / 4) : privacy.clippingNorm;
 	// A whole update is clipped in double precision: its norm is off by less than a float32's rounding.
 	if (privacy.unit === "client") return { clippingNorm: norm * (1 + 2 ** -24), perSiteBound: 1 };
-	const perSiteBound = Math.max(MIN_SITE_BATCH, batch / 2);
+	const perSiteBound = Math.max(MIN_LOCAL_BATCH, batch / 2);
 	const clippingNorm = reachOfRecord(norm, batch, compression?.rotated === true);
 	if (correlation === undefined) return { clippingNorm, perSiteBound };
 	const { columnNorm, rowSum, releases } = participationReach(correlation);

@@ -7,10 +7,10 @@ import type { Participation } from "../../../../jobs/participation.ts";
 import { type EncodingPlan, planEncoding } from "../../../../privacy/fixedPoint.ts";
 import { divideEvaluationBudget } from "../../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
-import { isScreened } from "../../robustness/robustnessChoice.ts";
+import { validatesInputs } from "../../robustness/robustnessChoice.ts";
 import { planLimbs, planQuantization } from "../compressionPlan.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
-import { laidOut, METRICS, PLAIN_FIGURES, type PlanOutline, plannedEvaluations } from "../trainingPlan.ts";
+import { laidOut, METRICS, PLAIN_METRICS, type PlanOutline, plannedEvaluations } from "../trainingPlan.ts";
 
 /**
  * Without noise shares, the grid is as fine as the modulus allows, so that small participants' updates are
@@ -43,7 +43,7 @@ export function planWithoutNoise(
 		});
 	const budget = divideEvaluationBudget(spec.training.finalEvaluationShare, [0]);
 	return {
-		...withSiteEncoding(outline, spec, who, fineGrid),
+		...withLocalEncoding(outline, spec, who, fineGrid),
 		...plannedEvaluations(outline, budget, spec.privacy, who),
 		noise: [noise],
 		noiseMultiplier: 0,
@@ -57,7 +57,7 @@ export function planWithoutNoise(
  * update is quantized and only the metrics use it.
  * @param fineGrid the encoding for a number of coordinates, modulo 2^32
  */
-export function withSiteEncoding(
+export function withLocalEncoding(
 	outline: PlanOutline,
 	spec: Pick<ResolvedJobSpec, "aggregation" | "compression" | "robustness">,
 	{ participants }: Participation,
@@ -66,11 +66,11 @@ export function withSiteEncoding(
 	const { aggregation, compression: choice } = spec;
 	const { compression } = outline;
 	if (compression === undefined || choice?.bits === undefined) {
-		const plain = laidOut(outline, PLAIN_FIGURES);
+		const plain = laidOut(outline, PLAIN_METRICS);
 		return { ...plain, encoding: fineGrid(plain.length) };
 	}
 	const { updateNormBound } = aggregation;
-	const screened = isScreened(spec);
+	const screened = validatesInputs(spec);
 	const quantized = planQuantization(compression, choice.bits, updateNormBound, participants, screened);
 	const figures = planLimbs(fineGrid(METRICS + outline.whole.weights), quantized.modulusBits, participants);
 	const plan = laidOut(outline, figures);

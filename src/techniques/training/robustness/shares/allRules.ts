@@ -5,7 +5,7 @@ import { sharedMultiKrum } from "./multiKrum.ts";
 import type { SharedRule } from "./sharedRule.ts";
 import { sharedTrimmedMean } from "./trimmedMean.ts";
 
-export const MAX_SITES: Readonly<Record<SharedRuleName, number>> = {
+export const MAX_PARTICIPANTS: Readonly<Record<SharedRuleName, number>> = {
 	coordinate_median: MAX_VOTERS,
 	trimmed_mean: 16,
 	multi_krum: 101,

@@ -17,7 +17,7 @@
 import type { Circuit } from "../../../mpc/circuit.ts";
 import { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
 import { checked } from "./checked.ts";
-import { sumFigures } from "./metricSums.ts";
+import { sumMetrics } from "./metricSums.ts";
 import type { Opened, SharedRule, SharedShape } from "./sharedRule.ts";
 import { CODE_BITS, decodeSmallFloat, encodeSmallFloat } from "./smallFloat.ts";
 
@@ -57,7 +57,7 @@ export const coordinateMedianSearch: SharedRule = {
 function circuitOf(shape: SharedShape): Circuit {
 	const { sites, parties, length } = shape;
 	const circuit = new CircuitBuilder("p61", parties);
-	sumFigures(circuit, shape);
+	sumMetrics(circuit, shape);
 	const votes = Array.from({ length: sites }, (_, party) =>
 		circuit.inputBits(party, VOTES, length * THRESHOLDS),
 	);

@@ -3,10 +3,10 @@ import type { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
 import type { SharedShape } from "./sharedRule.ts";
 
 /** The name of both the input and the output. */
-export const FIGURES = "figures";
+export const METRICS_NAME = "figures";
 
-export function sumFigures(circuit: CircuitBuilder, { sites, figures }: SharedShape): void {
+export function sumMetrics(circuit: CircuitBuilder, { sites, figures }: SharedShape): void {
 	if (figures === 0) return;
-	const inputs = Array.from({ length: sites }, (_, party) => circuit.input(party, FIGURES, figures));
-	circuit.output(FIGURES, circuit.combine(inputs.map((input) => [input, 1n])));
+	const inputs = Array.from({ length: sites }, (_, party) => circuit.input(party, METRICS_NAME, figures));
+	circuit.output(METRICS_NAME, circuit.combine(inputs.map((input) => [input, 1n])));
 }

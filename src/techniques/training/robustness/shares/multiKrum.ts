@@ -13,7 +13,7 @@ import { Numbers } from "../../../mpc/arithmetic/numbers.ts";
 import { ranks } from "../../../mpc/arithmetic/order.ts";
 import { CircuitBuilder, type Vector } from "../../../mpc/circuitBuilder.ts";
 import { checked } from "./checked.ts";
-import { sumFigures } from "./metricSums.ts";
+import { sumMetrics } from "./metricSums.ts";
 import type { SharedRule, SharedShape } from "./sharedRule.ts";
 
 /** The maximum number of participants whose vectors are compared individually. */
@@ -33,7 +33,7 @@ export const sharedMultiKrum: SharedRule = {
 	circuits: (shape) => {
 		const { parties, attackers, length } = shape;
 		const circuit = new CircuitBuilder("p127", parties);
-		sumFigures(circuit, shape);
+		sumMetrics(circuit, shape);
 		const { vectors, factor } = grouped(circuit, validatedInputs(circuit, shape), shape);
 		const scores = scoresOf(circuit, vectors, attackers, longestOf(shape) * factor);
 		const chosen = isBelow(ranks(scores, vectors.length), vectors.length - attackers);

@@ -7,7 +7,7 @@ import { Numbers } from "../../../mpc/arithmetic/numbers.ts";
 import { ranks } from "../../../mpc/arithmetic/order.ts";
 import { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
 import { checked } from "./checked.ts";
-import { sumFigures } from "./metricSums.ts";
+import { sumMetrics } from "./metricSums.ts";
 import type { SharedRule } from "./sharedRule.ts";
 
 /** Of a value, sign included. */
@@ -22,7 +22,7 @@ export const sharedTrimmedMean: SharedRule = {
 	circuits: (shape) => {
 		const { sites, parties, attackers, length } = shape;
 		const circuit = new CircuitBuilder("p61", parties);
-		sumFigures(circuit, shape);
+		sumMetrics(circuit, shape);
 		const values = Array.from({ length: sites }, (_, party) => circuit.input(party, VALUES, length, RANGE));
 		// The values of one coordinate side by side.
 		const byCoordinate = Array.from({ length: length * sites }, (_, place) => {

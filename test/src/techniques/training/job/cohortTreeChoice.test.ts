@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { largestCohort } from "../../../../../src/techniques/training/job/cohortTreeChoice.ts";
+import { maxCohortSize } from "../../../../../src/techniques/training/job/cohortTreeChoice.ts";
 import type { JobSpec } from "../../../../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import { TREE_JOB } from "../treeJob.ts";
@@ -70,7 +70,7 @@ describe("rounds over a tree of cohorts", () => {
 		[8, 4, 4],
 		[7, 4, undefined],
 	])("%i participants in cohorts of at least %i", (participants, least, largest) => {
-		expect(largestCohort(participants, least)).toBe(largest);
+		expect(maxCohortSize(participants, least)).toBe(largest);
 		if (largest !== undefined) {
 			const count = Math.ceil(participants / largest);
 			expect(Math.floor(participants / count)).toBeGreaterThanOrEqual(least);

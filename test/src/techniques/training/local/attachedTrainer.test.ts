@@ -10,7 +10,7 @@ import {
 import { LocalTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
 import {
 	measureInfluence,
-	requireBoundedFigures,
+	requireBoundedMetrics,
 	requireSameSums,
 } from "../../../../../src/techniques/training/local/influence.ts";
 import type { Ask, TrainerMessage } from "../../../../../src/techniques/training/local/trainerMessage.ts";
@@ -317,7 +317,7 @@ describe("clipping of each record by itself", () => {
 	it("goes with figures to which a record adds its share at most", async () => {
 		const records = Uint32Array.from([0, 1, 2, 3]);
 		const check = (each: Record<string, number>) =>
-			requireBoundedFigures(
+			requireBoundedMetrics(
 				async ({ arrays }) => {
 					const sums = Object.entries(each).map(([name, value]) => [name, value * arrays.records!.length]);
 					return { facts: Object.fromEntries(sums), arrays: {} };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { requireScreeningRoom } from "../../../../../src/techniques/training/plan/projectionRoom.ts";
+import { requireProjectionRoom } from "../../../../../src/techniques/training/plan/projectionRoom.ts";
 import { MIN_PROJECTED_COORDINATES } from "../../../../../src/techniques/training/robustness/leakageBound.ts";
 
 /** A softmax regression of so many features and two classes: 2 (features + 1) parameters. */
@@ -32,7 +32,7 @@ test("a job that names no robustness has the bound, however small its model", ()
 		expect(resolved.robustness).toEqual({ mode: "norm_bound", clientMomentum: 0 });
 		// It resolves to the same specification again at every organization that receives it.
 		expect(resolveJobSpec(checkJobSpec(resolved))).toEqual(resolved);
-		expect(() => requireScreeningRoom(resolved)).not.toThrow();
+		expect(() => requireProjectionRoom(resolved)).not.toThrow();
 	}
 });
 
@@ -40,8 +40,8 @@ describe("a job whose robustness is made of numbers of every update", () => {
 	test.each([["reputation", { attackers: 1 }, 203]])(
 		"%s is refused with fewer values than it takes, with the way out",
 		(mode, more, least) => {
-			expect(() => requireScreeningRoom(job(least, screened(mode, more)))).not.toThrow();
-			expect(() => requireScreeningRoom(job(least - 1, screened(mode, more)))).toThrow(
+			expect(() => requireProjectionRoom(job(least, screened(mode, more)))).not.toThrow();
+			expect(() => requireProjectionRoom(job(least - 1, screened(mode, more)))).toThrow(
 				expect.objectContaining({
 					code: "job.invalid",
 					message: expect.stringContaining("Use robustness.mode norm_bound"),
@@ -53,6 +53,6 @@ describe("a job whose robustness is made of numbers of every update", () => {
 	test("is allowed one where each site's own noise protects its update", () => {
 		const privacy = { mechanism: "site_gaussian", epsilon: 8, delta: 1e-6, samplingRate: 0.2 };
 		const local = job(3, { privacy, ...screened("reputation", { attackers: 1 }) });
-		expect(() => requireScreeningRoom(local)).not.toThrow();
+		expect(() => requireProjectionRoom(local)).not.toThrow();
 	});
 });

@@ -11,7 +11,7 @@ import {
 	reputationAfter,
 	reputationRules,
 } from "../../../../../src/techniques/training/release/reputationUpdate.ts";
-import { screeningRules } from "../../../../../src/techniques/training/release/robustUpdate.ts";
+import { inputValidationRules } from "../../../../../src/techniques/training/release/robustUpdate.ts";
 import { digitsJob } from "../federation.ts";
 
 const job = (attackers = 1, more: Parameters<typeof digitsJob>[0] = {}) =>
@@ -28,7 +28,7 @@ const plan = planTraining(spec, WHO);
 describe("the common state of a job with reputation", () => {
 	test("gets scores and the last aggregate from each round, alike at every node", () => {
 		const first = initialState(spec, plan, "job", new Uint8Array(32));
-		expect(screeningRules(spec, plan, first).reputation).toEqual({
+		expect(inputValidationRules(spec, plan, first).reputation).toEqual({
 			attackers: 1,
 			scores: new Float64Array(),
 		});
@@ -37,9 +37,9 @@ describe("the common state of a job with reputation", () => {
 			applyRelease({ spec, plan, round: 0, state, sum, survivors: 5, norms: [1e6], alignments }).state;
 		const second = release(first, new Array(7).fill(undefined));
 		expect(second.reputations).toEqual(new Float64Array(7));
-		const { reputation, normBound } = screeningRules(spec, plan, second);
+		const { reputation, normBound } = inputValidationRules(spec, plan, second);
 		expect(Math.hypot(...reputation!.direction!)).toBeCloseTo(32, 9);
-		expect(normBound).toBeLessThan(screeningRules(spec, plan, first).normBound);
+		expect(normBound).toBeLessThan(inputValidationRules(spec, plan, first).normBound);
 		const third = release(second, [1, 0.5, undefined, -1, 0, 0, 0]);
 		expect([...third.reputations!].map((score) => Math.round(1e12 * score) / 1e12)).toEqual([
 			0.1, 0.05, 0, -0.1, 0, 0, 0,
@@ -49,7 +49,7 @@ describe("the common state of a job with reputation", () => {
 		const settled = applyRelease({ ...later, alignments: [1, 0.5, undefined, -1, 0, 0, 0] }).state;
 		expect(settled.standings![2]).toBe(0);
 		expect(settled.standings![3]).toBeGreaterThan(0);
-		expect(screeningRules(spec, plan, settled).reputation!.standings).toBe(settled.standings);
+		expect(inputValidationRules(spec, plan, settled).reputation!.standings).toBe(settled.standings);
 		expect(decodeGlobalState(encodeGlobalState(settled), plan.parameterCount)).toEqual(settled);
 		const bytes = encodeGlobalState(third);
 		expect(decodeGlobalState(bytes, plan.parameterCount)).toEqual(third);

@@ -16,9 +16,9 @@ import {
 	initialState,
 } from "../../../../../src/techniques/training/release/globalState.ts";
 import {
+	inputValidationRules,
 	normBoundAfter,
 	robustUpdate,
-	screeningRules,
 } from "../../../../../src/techniques/training/release/robustUpdate.ts";
 import { digitsJob, digitsSites, TestFederation, WHO } from "../federation.ts";
 
@@ -122,7 +122,7 @@ describe("the bound", () => {
 	test("fits the ring at any size of federation", () => {
 		for (const participants of [3, 20, 64]) {
 			const who = { participants, corruption: 0, minimumSurvivors: 3 };
-			const { normBound } = screeningRules(spec, planTraining(spec, who), start);
+			const { normBound } = inputValidationRules(spec, planTraining(spec, who), start);
 			expect(normBound).toBeLessThan(largestProjectedNorm(32));
 		}
 	});
@@ -137,7 +137,7 @@ test.each([
 	try {
 		const { scale, modulusBits } = federation.plan.encoding;
 		for (let round = 0; round < 3; round++) {
-			const { coordinates, normBound } = screeningRules(honest, federation.plan, federation.state);
+			const { coordinates, normBound } = inputValidationRules(honest, federation.plan, federation.state);
 			const { vector } = await federation.contribution(round);
 			const update = vector.subarray(0, coordinates);
 			const lifted = Array.from(update, (value) => centredResidue(value, modulusBits));

@@ -3,10 +3,7 @@ import { describe, expect, it } from "vitest";
 import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
 import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import {
-	leastVectors,
-	requireBreakdown,
-} from "../../../../../src/techniques/training/robustness/breakdown.ts";
+import { minVectors, requireBreakdown } from "../../../../../src/techniques/training/robustness/breakdown.ts";
 import {
 	centeredClipping,
 	normClippedMean,
@@ -259,7 +256,7 @@ describe("every rule", () => {
 
 	it("is refused among fewer vectors than it stands its attackers in", () => {
 		for (const rule of CLEAR_RULES) {
-			const least = leastVectors(rule, f);
+			const least = minVectors(rule, f);
 			expect(() => requireBreakdown(rule, least, f)).not.toThrow();
 			if (least > 1) expect(() => requireBreakdown(rule, least - 1, f)).toThrow(/to tolerate 2 attackers/);
 			expect(() => requireBreakdown(rule, 100, -1)).toThrow(/must be an integer/);

@@ -10,7 +10,7 @@ import {
 	predict,
 	type Tree,
 } from "../../../../../src/techniques/trees/model/treeModel.ts";
-import { TreeSite } from "../../../../../src/techniques/trees/rounds/treeParticipant.ts";
+import { TreeParticipant } from "../../../../../src/techniques/trees/rounds/treeParticipant.ts";
 import { sumOf } from "../../../../../src/techniques/trees/state/step.ts";
 import { decodeTreeState } from "../../../../../src/techniques/trees/state/treeState.ts";
 import {
@@ -222,9 +222,9 @@ describe("trees", () => {
 		const state = decodeTreeState(trained(patients, model, keys).state);
 		const table = tableOf(treeJob(patients.description, model, keys));
 		const [records] = dealt(patients, 3).sites;
-		const site = new TreeSite(table, records!);
+		const site = new TreeParticipant(table, records!);
 		site.sums(4, { ...state, trees: state.trees.with(-1, state.trees[0]!) });
-		expect(site.sums(5, state)).toEqual(new TreeSite(table, records!).sums(5, state));
+		expect(site.sums(5, state)).toEqual(new TreeParticipant(table, records!).sums(5, state));
 	});
 
 	it("are the same bytes for the same sums, and refuse damaged ones", () => {

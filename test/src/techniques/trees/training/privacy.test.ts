@@ -5,8 +5,8 @@ import { pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
 import { tableOf } from "../../../../../src/techniques/trees/job/table.ts";
 import { TREE_KINDS } from "../../../../../src/techniques/trees/job/treeJob.ts";
 import { initialTreeState, largestStep } from "../../../../../src/techniques/trees/rounds/schedule.ts";
-import { TreeSite } from "../../../../../src/techniques/trees/rounds/treeParticipant.ts";
-import { FIGURES, planTrees } from "../../../../../src/techniques/trees/rounds/treePlan.ts";
+import { TreeParticipant } from "../../../../../src/techniques/trees/rounds/treeParticipant.ts";
+import { METRIC_COUNT, planTrees } from "../../../../../src/techniques/trees/rounds/treePlan.ts";
 import { applySum, Contributor } from "../../../../../src/techniques/trees/rounds/treeRound.ts";
 import { sumOf, sumOfSquares } from "../../../../../src/techniques/trees/state/step.ts";
 import { decodeTreeState } from "../../../../../src/techniques/trees/state/treeState.ts";
@@ -47,11 +47,11 @@ describe.each(TREE_KINDS)("%s", (kind) => {
 			const [table, plan] = [tableOf(spec), planTrees(spec, WHO)];
 			const contributor = new Contributor(table, plan);
 			const [all] = dealt(records, 1).sites;
-			const site = new TreeSite(table, all!);
+			const site = new TreeParticipant(table, all!);
 			// Each has one record more than the one before, with a label that the model does not expect.
 			const odd = { ...all!.train, labels: all!.train.labels.map((label) => Number(label !== 1)) };
 			const neighbours = [0, 1, 2, 3, 4, 5].map(
-				(rows) => new TreeSite(table, { train: first(odd, rows), heldOut: first(odd, rows) }),
+				(rows) => new TreeParticipant(table, { train: first(odd, rows), heldOut: first(odd, rows) }),
 			);
 			let state = initialTreeState(table, BEACON);
 			let largest = 0;
@@ -59,14 +59,14 @@ describe.each(TREE_KINDS)("%s", (kind) => {
 				const vectors = neighbours.map((one) => contributor.integers(round, one.sums(round, state)));
 				for (const [i, vector] of vectors.slice(1).entries()) {
 					const moved = vector.map((value, at) => value - vectors[i]![at]!);
-					expect(norm(moved.subarray(0, FIGURES))).toBeLessThanOrEqual(
+					expect(norm(moved.subarray(0, METRIC_COUNT))).toBeLessThanOrEqual(
 						round % 10 === 9 ? plan.evaluation.sensitivity : 0,
 					);
-					expect(moved.subarray(FIGURES).filter(Boolean).length).toBeLessThanOrEqual(
+					expect(moved.subarray(METRIC_COUNT).filter(Boolean).length).toBeLessThanOrEqual(
 						largestStep(table).touched,
 					);
-					if (state.survey.length === 0) largest = Math.max(largest, norm(moved.subarray(FIGURES)));
-					expect(norm(moved.subarray(FIGURES))).toBeLessThanOrEqual(plan.step.sensitivity);
+					if (state.survey.length === 0) largest = Math.max(largest, norm(moved.subarray(METRIC_COUNT)));
+					expect(norm(moved.subarray(METRIC_COUNT))).toBeLessThanOrEqual(plan.step.sensitivity);
 				}
 				const { vector: sum } = contributor.contribute(round, site.sums(round, state));
 				state = decodeTreeState(applySum(table, plan, state, { round, sum, survivors: 1 }).state);
@@ -116,8 +116,8 @@ describe("a private job for tables", () => {
 		const spec = job({ mechanism });
 		const plan = planTrees(spec, WHO);
 		const noise = new Int32Array(
-			new Contributor(tableOf(spec), plan).contribute(0, new Float64Array(FIGURES)).vector,
-		).subarray(FIGURES);
+			new Contributor(tableOf(spec), plan).contribute(0, new Float64Array(METRIC_COUNT)).vector,
+		).subarray(METRIC_COUNT);
 		expect(noise.length).toBeGreaterThan(20_000 * 0.95);
 		expect(
 			(norm(noise) * Math.sqrt(shares / noise.length)) / (plan.step.noiseMultiplier * plan.step.sensitivity),
@@ -131,8 +131,8 @@ describe("a private job for tables", () => {
 			11,
 			new Float64Array(5000).map((_, i) => 1e6 + i),
 		);
-		expect(norm(integers.subarray(0, FIGURES))).toBeLessThanOrEqual(plan.evaluation.sensitivity);
-		expect(norm(integers.subarray(FIGURES))).toBeLessThanOrEqual(plan.step.sensitivity);
+		expect(norm(integers.subarray(0, METRIC_COUNT))).toBeLessThanOrEqual(plan.evaluation.sensitivity);
+		expect(norm(integers.subarray(METRIC_COUNT))).toBeLessThanOrEqual(plan.step.sensitivity);
 	});
 
 	it("reports a site's loss where the selection goes by it", () => {

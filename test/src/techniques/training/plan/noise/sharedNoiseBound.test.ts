@@ -6,8 +6,8 @@ import { checkJobSpec } from "../../../../../../src/techniques/training/job/jobS
 import { trainingCharges } from "../../../../../../src/techniques/training/plan/charges.ts";
 import { planTraining } from "../../../../../../src/techniques/training/plan/plan.ts";
 import {
+	inputValidationRules,
 	normBoundAfter,
-	screeningRules,
 } from "../../../../../../src/techniques/training/release/robustUpdate.ts";
 import { digitsJob, digitsSites, type Overrides, TestFederation, WHO } from "../../federation.ts";
 
@@ -26,7 +26,7 @@ test.each([
 	const federation = await TestFederation.create(bounded, digitsSites(5));
 	try {
 		const { plan, state } = federation;
-		const { normBound, ...rules } = screeningRules(bounded, plan, state);
+		const { normBound, ...rules } = inputValidationRules(bounded, plan, state);
 		expect(rules).toEqual({ coordinates: plan.layout.update, hidesLengths: true });
 		// The ring is larger, and nothing else of the plan differs.
 		expect(largestProjectedNorm(plan.encoding.modulusBits)).toBeGreaterThanOrEqual(normBound);
