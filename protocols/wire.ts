@@ -26,9 +26,9 @@ export const signatureBytes = bytes(64);
 export const peerId: z.ZodType<PeerId> = z.string().max(64).refine(isPeerId, "must be an Ed25519 peer id");
 
 /**
- * Reads a message of a peer: size, canonical encoding, shape and ranges.
- * @param protocol names the protocol in the error, e.g. `training`
- * @throws AlthingError `<protocol>.malformed` saying what is wrong and where
+ * Decodes a peer's message, checking its size, canonical encoding, shape and ranges.
+ * @param protocol the protocol's name in errors, such as `training`
+ * @throws AlthingError `<protocol>.malformed` with the problem and its location
  */
 export function decodeMessageOf<T>(
 	protocol: string,

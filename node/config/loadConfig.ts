@@ -8,7 +8,10 @@ import { decodedText } from "../../src/data/textEncoding.ts";
 import { readYaml } from "../../src/yaml/read.ts";
 import { type NodeConfig, nodeConfigSchema } from "./schema.ts";
 
-/** Reads and checks a configuration file. Throws `config.unreadable` or what {@link parseConfig} throws. */
+/**
+ * Reads and validates a configuration file.
+ * @throws AlthingError `config.unreadable`, and the errors of {@link parseConfig}
+ */
 export async function loadConfig(file: string): Promise<NodeConfig> {
 	let text: string;
 	try {

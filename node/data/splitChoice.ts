@@ -42,8 +42,8 @@ export function hasSameRecords(
 }
 
 /**
- * Finds a dataset of another name with exactly the same records.
- * @returns with it, the registration whose split to continue: the twin's, or the one that the name had
+ * Finds a dataset with another name and exactly the same records.
+ * @returns that dataset, and the registration whose split to continue: the twin's, or the name's earlier one
  */
 export function twinOf(
 	added: Pick<RegisteredDataset, "name" | "path" | "content" | "fingerprint">,

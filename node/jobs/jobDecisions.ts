@@ -197,8 +197,8 @@ export class JobDecisions {
 	}
 
 	/**
-	 * Leaves a job to a person if it announces more keys than the yearly quota has left. Other jobs are accepted, and halt
-	 * if their real lists exceed the quota.
+	 * Requires manual approval if a job announces more keys than remain in the yearly quota. Other jobs are
+	 * accepted, and halt if their actual lists exceed the quota.
 	 */
 	async #withinKeyQuota({ spec, proposal }: JobRuntime, verdict: Acceptance): Promise<Acceptance> {
 		const { policy, self } = this.#options;

@@ -113,7 +113,7 @@ function ask(question: string, { input, output }: Terminal): Promise<string> {
 	});
 }
 
-/** Applies the erase keys to what was typed, by whole characters. */
+/** Applies erase keys to typed input, one whole character at a time. */
 function editedText(typed: string): string {
 	const characters: string[] = [];
 	for (const character of typed) {

@@ -43,9 +43,9 @@ export class BudgetMeter {
 	}
 
 	/**
-	 * Leaves out the accounts of single jobs, which are there to be used up.
-	 * @param revision differs whenever the ledger may have changed; while it does not, no epsilon is computed again
-	 * @param nowMs the time by which budgets are renewed and expire
+	 * Reads budget use, excluding per-job accounts, which are meant to be used up.
+	 * @param revision changes whenever the ledger may have changed. Epsilons are recomputed only then.
+	 * @param nowMs the current time, for budget renewal and expiry
 	 */
 	async read(revision: number, nowMs: number): Promise<BudgetUse> {
 		if (revision !== this.#revision) this.#spent.clear();

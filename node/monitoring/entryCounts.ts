@@ -20,7 +20,10 @@ export class EntryCounts {
 		this.#log = log;
 	}
 
-	/** Reads what is new; one call at a time. @throws AlthingError `store.corrupt` */
+	/**
+	 * Reads new entries. Must not be called concurrently.
+	 * @throws AlthingError `store.corrupt`
+	 */
 	async catchUp(): Promise<void> {
 		this.#from ??= (await this.#log.latest(1, { types: ["node.started"] }))[0]?.index ?? 0;
 		const types = [...(Object.keys(this.events) as (keyof EntryCounts["events"])[]), "job.ended" as const];

@@ -149,7 +149,7 @@ class FileBlobs implements Blobs {
 		const { size } = await file.stat();
 		const plainBytes = Math.max(0, size - NONCE_BYTES - AEAD_TAG_BYTES);
 		const plaintext = into(plainBytes);
-		// Shorter than any blob: zeros for what is missing fail like any other damage.
+		// If the file is too short for any blob, the missing bytes stay zero and fail like any other damage.
 		const piece = new Uint8Array(NONCE_BYTES + Math.min(PIECE_BYTES, plainBytes) + AEAD_TAG_BYTES);
 		let opening: Opening | undefined;
 		let at = 0;
@@ -244,7 +244,7 @@ const KEPT = (sizeBytes: number) => new Uint8Array(sizeBytes);
 /** Discards the plaintext, for integrity checks. */
 const NOTHING_KEPT = (): Plaintext => ({ set: () => undefined, fill: () => undefined });
 
-/** A file that was cut off leaves zeros. */
+/** If the file is truncated, the rest of `target` stays zero. */
 async function readInto(file: FileHandle, target: Uint8Array, position: number): Promise<void> {
 	let filled = 0;
 	while (filled < target.length) {

@@ -28,11 +28,11 @@ export interface Collection<T> {
 	list(): Promise<T[]>;
 	/** Yields keys and values in key order, optionally only for keys with a prefix. */
 	entries(prefix?: string): AsyncGenerator<[key: string, value: T], void>;
-	/** The keys alone, in order: many times as fast. */
+	/** Yields only the keys, in order, which is much faster. */
 	keys(prefix?: string): AsyncGenerator<string, void>;
 }
 
-/** The journal, for a collection whose truth it is. */
+/** The journal, as the source of truth for a collection. */
 export interface ChangeLog {
 	/** Appends a change and returns its sequence. */
 	append(body: Uint8Array): Promise<number>;

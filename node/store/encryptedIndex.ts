@@ -59,8 +59,9 @@ export class SealedIndex {
 
 	/**
 	 * Opens or creates the index.
-	 * Throws `store.locked` while another process has it open, `store.unreadable` when the disk refuses,
-	 * `store.damaged_index` when its files are not what they were: the journal then fills a new one.
+	 * @throws AlthingError `store.locked` if another process has it open, `store.unreadable` on a disk error,
+	 *   `store.damaged_index` if its files are damaged. In the last case, a new index is built from the
+	 *   journal.
 	 */
 	static async open(directory: string, key: Uint8Array): Promise<SealedIndex> {
 		const database = new Level<string, Bytes>(directory, {
@@ -95,7 +96,7 @@ export class SealedIndex {
 	/** Throws `store.corrupt_record` when the value does not open. */
 	async get(collection: string, name: string): Promise<Versioned | undefined> {
 		const key = levelKey(collection, name);
-		// The hand-over to a thread takes many times as long as level does to find a value.
+		// Read synchronously, because handing off to a thread costs many times more than the lookup.
 		const sealed = await this.#read(async () => this.#database.getSync(key));
 		return sealed && openValue(this.#key, collection, name, sealed);
 	}

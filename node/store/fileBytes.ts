@@ -5,8 +5,8 @@ import { dirname } from "node:path";
 import { syncDirectory } from "./directorySync.ts";
 
 /**
- * On Linux a write under O_DSYNC is a write and an fdatasync (open(2)), for one hand-over to a thread. Elsewhere the
- * flag is missing, or leaves the drive's cache unflushed.
+ * On Linux, a write with O_DSYNC combines a write and an fdatasync (open(2)) in one thread handoff. On other
+ * systems the flag is missing or does not flush the drive's cache.
  */
 const SYNCED_WRITES = process.platform === "linux" ? constants.O_DSYNC : 0;
 
@@ -49,7 +49,7 @@ export async function readExactly(file: FileHandle, offset: number, length: numb
 	return bytes.subarray(0, filled);
 }
 
-/** Writes all of the bytes at `offset`; a system may take fewer at a time. */
+/** Writes all the bytes at `offset`, continuing after short writes. */
 export async function writeFully(file: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
 	for (let written = 0; written < bytes.length; ) {
 		const { bytesWritten } = await file.write(bytes, written, bytes.length - written, offset + written);

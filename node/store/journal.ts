@@ -101,12 +101,15 @@ export interface JournalLocation {
 	readonly path: string;
 	/** 32 bytes. */
 	readonly key: Uint8Array;
-	/** Kinds that starts take from an index, not from the journal's state; default none. */
+	/** The record kinds that startup reads from an index instead of the journal's state. Defaults to none. */
 	readonly indexed?: readonly string[];
 }
 
 export interface JournalOptions extends JournalLocation {
-	/** Size from which the newest records move to the archive, and about what a block of it holds; default {@link ARCHIVED_BYTES}. */
+	/**
+	 * The size at which the newest records move to the archive, and the approximate size of an archive block.
+	 * Defaults to {@link ARCHIVED_BYTES}.
+	 */
 	readonly archivedBytes?: number;
 }
 
@@ -394,7 +397,7 @@ class ArchivingJournal implements Journal {
 	async state(kind?: string): Promise<JournalState> {
 		const { indexed = [] } = this.#options;
 		const summary = await this.summary();
-		// It is the asker's now, who may change it; the file has it for the next one.
+		// The caller owns the state and may modify it, so the next caller reads it from the file.
 		if (kind === undefined) this.#found = undefined;
 		const isLeftOut = (other: string) => indexed.includes(other) || (kind !== undefined && other !== kind);
 		return stateAfter(summary, this.batches(summary?.position), isLeftOut);

@@ -45,7 +45,7 @@ export interface ArchivePosition {
 
 /** Records that are read together. */
 export interface Block {
-	/** From where they can be read again. */
+	/** The position from which the records can be read again. */
 	readonly after: ArchivePosition;
 	readonly records: readonly ArchivedRecord[];
 }
@@ -143,8 +143,8 @@ export class JournalArchive {
 	}
 
 	/**
-	 * The place behind the block that ends in a record, found by headers alone.
-	 * Throws `store.corrupt` when there is no such block, or its link is another one.
+	 * Returns the position after the block that ends with a given record, reading only headers. Throws
+	 * `store.corrupt` if there is no such block or its link differs.
 	 */
 	async find(from: ArchivePosition, sequence: number, link: Uint8Array): Promise<ArchivePosition> {
 		let position = from;
@@ -180,7 +180,7 @@ export class JournalArchive {
 		}
 	}
 
-	/** Drops what an interrupted move left behind the last block. */
+	/** Truncates the bytes that an interrupted move left after the last block. */
 	async cut({ offset }: ArchivePosition): Promise<void> {
 		if ((await this.#file.stat()).size <= offset) return;
 		await this.#file.truncate(offset);

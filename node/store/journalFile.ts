@@ -77,7 +77,8 @@ export class JournalFile {
 			while (!step.done) step = await reader.next();
 			const end = step.value;
 			if (end.offset < size) await file.truncate(end.offset);
-			// It may be in memory alone, as after a copy, and later writes sync only their own bytes.
+			// The content may be only in the page cache, for example after a copy, and later writes sync only their
+			// own bytes.
 			await file.sync();
 			return {
 				file: new JournalFile(path, file, keys, { start, end, before }),
@@ -148,7 +149,10 @@ export class JournalFile {
 		}
 	}
 
-	/** Keeps the file open for a reader, even if it is closed meanwhile. @returns what ends that */
+	/**
+	 * Keeps the file open for a reader, even if it is closed in the meantime.
+	 * @returns a function that releases the hold
+	 */
 	hold(): () => void {
 		this.#readers += 1;
 		return () => {

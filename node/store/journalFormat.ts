@@ -102,7 +102,7 @@ export function decodeFileHeader(
 	return { fileId, firstSequence, before: bytes.slice(32, 48), firstLink, sizeBytes };
 }
 
-/** The bytes of a record, whose last are its checksum. */
+/** Encodes a record, which ends with its checksum. */
 export function encodeRecord(
 	chainKey: KeyObject,
 	previous: Uint8Array,

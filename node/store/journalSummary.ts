@@ -26,7 +26,9 @@ const MAGIC = Buffer.from("ALTHSUM1");
 const STATES = 6;
 /** Node's version, too: the content is in the format of its structured clones. */
 const WRITER = `${VERSION}, states ${STATES}, Node ${process.version}`;
-/** Many times the default, which takes several times as long for a summary's megabytes. */
+/**
+ * Much larger than the default chunk size, which is several times slower for a summary of several megabytes.
+ */
 const CHUNK_BYTES = 2 ** 22;
 
 /** The journal as a start needs it. */

@@ -66,9 +66,9 @@ export interface StoreParts {
 }
 
 /**
- * Writes the store of version `to` beside the one that is open. It takes its place by {@link finishMigration},
- * once the old one is closed.
- * @param open opens or creates journal and index in a directory
+ * Writes the store of version `to` next to the open one. {@link finishMigration} swaps it in once the old
+ * store is closed.
+ * @param open opens or creates the journal and index in a directory
  */
 export async function migrate(
 	directory: string,
@@ -136,7 +136,7 @@ async function rewriteJournal(
 	await write();
 }
 
-/** Values that the index alone holds; the others came from the journal. */
+/** Rewrites the values that only the index holds. The others came from the journal. */
 async function rewriteIndex(
 	before: SealedIndex,
 	after: SealedIndex,

@@ -51,7 +51,7 @@ export async function reconcileIndex(journal: Journal, index: SealedIndex): Prom
 }
 
 interface Compared {
-	/** Sequences of changes whose values the index lacks. */
+	/** The sequence numbers of changes that are missing from the index. */
 	readonly lacking: ReadonlySet<number>;
 	/** Entries that ought not to have been there. */
 	readonly removed: number;

@@ -145,7 +145,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
 			parts = await openParts(directory, key);
 		}
 		if (stated !== present) await stateVersion(directory, present);
-		// One record says the version, and nothing of what the node did.
+		// The first record holds the store version and is not node activity.
 		const audit = await JournalLog.open(parts.journal, Math.max(0, parts.journal.lastSequence - 1));
 		const store = new JournaledStore(options, parts, audit, blobs, found === present ? undefined : found);
 		if (options.summarise !== undefined) void store.summariseAsItGrows(options.summarise);
@@ -185,7 +185,7 @@ async function requireJournal(directory: string, mustExist: boolean): Promise<bo
 	const names = await readdir(directory);
 	const path = join(directory, "journal");
 	if (names.includes("journal") && (await stat(path)).size >= MIN_JOURNAL_BYTES) return false;
-	// The index is made when the journal's header is on the disk: a crash before that leaves neither.
+	// The index is created only after the journal's header is on disk, so an earlier crash leaves neither.
 	if (!mustExist && !names.includes("index")) return true;
 	throw corruptStore(`${path} is missing or empty, though this node has run before.`, { file: path });
 }

@@ -61,7 +61,7 @@ export function proposalFlaw(
 	return edgesFlaw(context, proposal, sharing) ?? graph.thinSpot(survivors);
 }
 
-/** Checks that a proposal follows from a node's view of the session; returns what is wrong, or undefined. */
+/** Checks that a proposal follows from a node's view of the session. Returns the flaw, or undefined. */
 export function sharingFlaw(proposal: Proposal, { roster, shareSetHash }: Sharing): string | undefined {
 	if (!equalBytes(proposal.rosterRoot, roster.rosterRoot)) return "it is based on another roster";
 	return equalBytes(shareSetOf(roster.sidPre, proposal), shareSetHash)

@@ -174,7 +174,7 @@ export class AggregationSession {
 		const sharing = this.#coordinator?.sharing ?? contributor.sharing;
 		const metas = this.#coordinator?.metas ?? voter.evidenceFor(proposalHash)?.metas;
 		if (this.#collector !== undefined || ended || proposed === undefined) return;
-		// Against another share set than the decided one, what honest members open would look false.
+		// Checked against a share set other than the decided one, honest members' openings would look false.
 		const fits = sharing !== undefined && sharingFlaw(proposed.proposal, sharing) === undefined;
 		const known = fits && metas !== undefined ? { sharing, metas } : undefined;
 		this.#collector = new UnmaskingCollector(

@@ -328,7 +328,7 @@ export class JobAgreement {
 		return this.#starts.length;
 	}
 
-	/** Whether members can still come to take part. */
+	/** Whether members can still join. */
 	get isOpen(): boolean {
 		return this.#abort === undefined && !this.#refused && !this.#isClosed;
 	}
@@ -354,7 +354,7 @@ export class JobAgreement {
 		return this.#others.filter((peer) => this.#alive.has(peer) && !this.#responses.has(peer));
 	}
 
-	/** Whether this member is to take part, and does not yet. */
+	/** Whether this member has accepted but is not yet a participant. */
 	get #isCandidate(): boolean {
 		return this.ownResponse?.accept === true && !this.#participants.has(this.#options.self.peer);
 	}
@@ -458,7 +458,7 @@ export class JobAgreement {
 		if (outcome !== undefined && this.#abort === undefined) this.#begin(out, outcome);
 	}
 
-	/** Too many have refused. A start that is decided all the same stands above it. */
+	/** Whether too many members have refused. A start that is decided anyway takes precedence. */
 	#isHopeless(out: Collector, accepted: number): boolean {
 		const needed = acceptancesNeeded(this.#options);
 		const refusals = this.#responses.size - accepted;
@@ -472,7 +472,7 @@ export class JobAgreement {
 		return true;
 	}
 
-	/** Opens our commitment, if we are to take part and do not yet. */
+	/** Opens this member's commitment if it has accepted but is not yet a participant. */
 	#reveal(out: Collector): void {
 		const { self } = this.#options;
 		const generation = this.#generation;

@@ -100,11 +100,17 @@ export const abortSchema = z.strictObject({
 });
 export type JobAbort = z.infer<typeof abortSchema>;
 
-/** Stricter than what a journal may hold: its time goes into records and lists, which take nothing else. */
+/**
+ * Stricter than the journal's schema, because the time goes into records and lists that accept no other
+ * format.
+ */
 const receivedProposalSchema = proposalSchema.extend({ createdAt: z.iso.datetime().max(40) });
 
 export const agreementMessageSchema = z.discriminatedUnion("kind", [
-	/** With the first generation whose start the sender lacks: who knows it answers with the start. */
+	/**
+	 * Carries the first generation whose start the sender lacks. A member that knows this start replies with
+	 * it.
+	 */
 	z.strictObject({ kind: z.literal("proposal"), proposal: receivedProposalSchema, generation }),
 	z.strictObject({ kind: z.literal("response"), response: responseSchema }),
 	z.strictObject({ kind: z.literal("reveal"), reveal: revealSchema }),
@@ -137,7 +143,7 @@ export function decodeAgreementMessage(encoded: Uint8Array): AgreementMessage {
 	return decodeMessageOf("agreement", agreementMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }
 
-/** True for what has the form of a job's whole id. */
+/** Whether the text has the form of a full job id. */
 export function isJobId(text: string): boolean {
 	return jobId.safeParse(text).success;
 }
@@ -240,7 +246,7 @@ export function signAbort(
 	return { ...unsigned, signature: key.sign(abortBytes(scope, unsigned)) };
 }
 
-/** True when the abort is signed by whom it names. */
+/** Whether the abort is signed by the member that it names. */
 export function verifyAbort(scope: Scope, abort: JobAbort): boolean {
 	return verifySignature(abort.by, abortBytes(scope, abort), abort.signature);
 }

@@ -113,7 +113,7 @@ export class StartDecision {
 		if (start !== undefined) this.#learn(from, start, out);
 	}
 
-	/** To be called about four times a second as long as there is something to decide. */
+	/** Call about four times a second while there is something to decide. */
 	tick(out: Collector, nowMs: number): void {
 		// The key that a start names may have become known here.
 		this.#decision.reconsider(this.#sink(out));

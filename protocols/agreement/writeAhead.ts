@@ -32,7 +32,7 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	}),
 	/** Read only: a ballot of format 1, which bound for ever, with the start that it was for. */
 	z.strictObject({ kind: z.literal("ballot"), ballot: ballotSchema, start: startSchema.optional() }),
-	/** Without a generation: the first, certified in format 1. */
+	/** A record without a generation is the first start, certified in format 1. */
 	z.strictObject({
 		kind: z.literal("start"),
 		generation: generation.default(0),

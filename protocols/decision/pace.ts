@@ -40,7 +40,7 @@ export class Pace {
 		this.#sinceMs = nowMs;
 	}
 
-	/** To be called about four times a second as long as the decision is open. */
+	/** Call about four times a second while the decision is open. */
 	tick(decision: Decision, out: DecisionSink, nowMs: number): void {
 		if (decision.certificate !== undefined) return;
 		if (decision.iteration !== this.#iteration) this.#enter(decision.iteration, nowMs);

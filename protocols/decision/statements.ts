@@ -31,7 +31,7 @@ const MAX_SIGNERS = 16_384;
 const iteration = z.int().min(0).max(1_000_000);
 
 const statementSchema = z.discriminatedUnion("kind", [
-	/** For this value, in this iteration. The leader's own vote is its proposal. */
+	/** A vote for a value in an iteration. The leader's own vote is its proposal. */
 	z.strictObject({ kind: z.literal("vote"), iteration, value: hashBytes }),
 	/** Nothing is to be decided in this iteration. */
 	z.strictObject({ kind: z.literal("skip"), iteration }),

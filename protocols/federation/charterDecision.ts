@@ -141,7 +141,7 @@ export class CharterDecision {
 		return this.#earlier.favourites((charter) => this.#isDated(charter));
 	}
 
-	/** Takes what this member, leading, would have decided. */
+	/** Sets the proposal that this member makes when it leads. */
 	propose(out: Out, proposal: Proposal): void {
 		this.#offer = proposal;
 		this.#hold(proposal);
@@ -153,7 +153,7 @@ export class CharterDecision {
 		this.#decision.reconsider(this.#sink(out));
 	}
 
-	/** Takes up what others had said before a restart. */
+	/** Restores the statements that other members made before a restart. */
 	resume(out: Out): void {
 		const statements = this.#options.journal.flatMap((promise) =>
 			promise.kind === "heard" && promise.version === this.version ? [promise.signed] : [],

@@ -25,7 +25,7 @@ export const federationMessageSchema = z.discriminatedUnion("kind", [
 		code: z.string().max(64),
 		reason: z.string().max(512),
 	}),
-	/** Statements and certificates about a version; with what the proposed one is, where the receiver may not know it. */
+	/** Statements and certificates about a version. Includes the proposal if the receiver may not have it. */
 	z.strictObject({
 		kind: z.literal("decision"),
 		version,
@@ -37,7 +37,7 @@ export const federationMessageSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("proposal"), proposal: proposalSchema }),
 	/** A vote from before protocol 2, about a version that is not certified yet. */
 	z.strictObject({ kind: z.literal("earlier_vote"), vote: earlierVoteSchema }),
-	/** "This is what I have": answered with what the sender lacks. */
+	/** The sender's state. The receiver replies with whatever the sender lacks. */
 	z.strictObject({
 		kind: z.literal("status"),
 		version: z.int().min(0),

@@ -25,7 +25,7 @@ export type FederationOutput =
 	| { readonly kind: "joined"; readonly version: number }
 	/** A member says the request to join cannot be taken. A hint: others may see it differently. */
 	| { readonly kind: "refused"; readonly by: PeerId; readonly code: string; readonly reason: string }
-	/** This node is no member any more. */
+	/** This node has ceased to be a member. */
 	| { readonly kind: "left"; readonly version: number; readonly expelledFor?: string | undefined }
 	/** Two different charters are certified for one version. Neither can be trusted. */
 	| { readonly kind: "fork"; readonly proof: ForkProof };

@@ -8,7 +8,7 @@ import { charterHash, memberOf } from "./charter/charter.ts";
 import { CHAIN_PIECE_BYTES, MAX_CHAIN_LINKS } from "./constants.ts";
 import type { FederationMessage, StatusMessage } from "./messages.ts";
 
-/** Links from a version on, as many as one message takes. */
+/** Returns as many chain links from `fromVersion` on as fit in one message. */
 export function chainPiece(chain: CharterChain, fromVersion: number, toVersion: number): ChainLink[] {
 	const piece: ChainLink[] = [];
 	let sizeBytes = 0;
@@ -39,8 +39,8 @@ export function statusOf(chain: CharterChain, pending: PendingRequests, asks: bo
 }
 
 /**
- * Compares another member's status of the same version with what is here.
- * @returns what to send it, and whether it has something that is missing here
+ * Compares another member's status for the same version with the local state.
+ * @returns the items to send to that member, and whether it has any that this node lacks
  */
 export function statusGap(
 	chain: CharterChain,

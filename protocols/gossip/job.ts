@@ -59,7 +59,7 @@ export class GossipJob
 	 */
 	#abandoned = false;
 
-	/** @throws AlthingError `gossip.bad_record`, `gossip.lost_state` when what a record names is not stored */
+	/** @throws AlthingError `gossip.bad_record`, or `gossip.lost_state` if a record refers to missing data */
 	constructor(options: GossipJobOptions) {
 		this.#options = options;
 		const { federationId, jobId, configHash, neighbours, modelBytes, rounds } = options;

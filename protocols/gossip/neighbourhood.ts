@@ -137,7 +137,7 @@ export class Neighbourhood {
 		return rounds[Math.floor(rounds.length / 2)] ?? 0;
 	}
 
-	/** Models of rounds before this one are not needed any more. */
+	/** Discards the models of earlier rounds. */
 	forgetBefore(round: number): void {
 		for (const { models } of this.#neighbours.values())
 			for (const known of models.keys()) if (known < round) models.delete(known);

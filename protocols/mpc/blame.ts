@@ -1,4 +1,4 @@
-/** Turns the error that stops a computation into an {@link End}, and decides whom it names. */
+/** Converts the error that stops a computation into an {@link End}, and decides which party to blame. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { End } from "./messages.ts";

@@ -102,7 +102,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		return 2 * claims.length > this.#computing.length;
 	}
 
-	/** By stage: what this party learned. */
+	/** The output that this party learned from each stage. */
 	get learned(): ReadonlyMap<number, Uint8Array> {
 		return this.#learned;
 	}

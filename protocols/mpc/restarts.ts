@@ -31,7 +31,10 @@ export class RestartCount {
 		return this.#hasShared;
 	}
 
-	/** Writes ahead that inputs leave in the current attempt, so that a crash cannot erase it from the count. */
+	/**
+	 * Writes a write-ahead record before inputs are sent in the current attempt, so that a crash cannot erase
+	 * the attempt from the count.
+	 */
 	share(out: Collector): void {
 		if (!this.#hasShared) out.persist(shares(this.#stage));
 		this.#hasShared = true;

@@ -12,7 +12,7 @@ import { hashBytes } from "../wire.ts";
 const stage = z.int().min(0);
 
 const writeAheadSchema = z.discriminatedUnion("kind", [
-	/** Messages that depend on this party's inputs leave in the current attempt. */
+	/** The current attempt sends messages that depend on this party's inputs. */
 	z.strictObject({ kind: z.literal("shared"), stage }),
 	/** The current attempt was given up because a party restarted. */
 	z.strictObject({ kind: z.literal("restarted"), stage, by: z.string(), isAfterInputs: z.boolean() }),

@@ -27,7 +27,7 @@ export interface PsiOptions {
 	readonly maximumKeys: number;
 	/** The time after which the other party is reported as silent. */
 	readonly phaseTimeoutMs: number;
-	/** For nonces, and for the secrets that keys are blinded by. */
+	/** The randomness source for nonces and blinding secrets. */
 	readonly random: RandomBytes;
 	/** The journal's records of this job, in order. */
 	readonly promises: readonly Uint8Array[];

@@ -170,7 +170,9 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		return !this.options.commits || this.#exchange?.theirs !== undefined;
 	}
 
-	/** Proofs are made and checked with the own committed list too, which takes a while to rebuild after a crash. */
+	/**
+	 * Proving and verifying also require this party's committed list, which is slow to rebuild after a crash.
+	 */
 	get #hasBothCommitments(): boolean {
 		return this.#isBound && (!this.options.commits || this.#exchange?.committed !== undefined);
 	}

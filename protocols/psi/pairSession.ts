@@ -22,7 +22,7 @@ import { isOfProtocol } from "./failures.ts";
 import type { MessageOf, PsiMessage } from "./messages.ts";
 import { encodeWriteAhead, type Learned, standingIn } from "./writeAhead.ts";
 
-/** How often what is missing is asked for again. */
+/** The interval between repeated requests for missing data. */
 const TICK_MS = 1000;
 /** Tasks that this node may lose, say for memory, before it gives up. */
 const MAX_OWN_FAILURES = 3;

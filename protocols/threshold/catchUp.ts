@@ -92,7 +92,7 @@ export class CatchUp {
 		return flaw === undefined ? this.#accept(candidate, inOrder(candidate)) : this.#refuse(candidate, flaw);
 	}
 
-	/** Forgets what an adopted epoch supersedes. */
+	/** Discards the candidates that an adopted epoch supersedes. */
 	adopted({ keyset }: KnownEpoch): void {
 		for (const [id, { epoch, state }] of this.#candidates)
 			if (state === "refused" || !isLater(epoch.keyset, keyset)) this.#candidates.delete(id);

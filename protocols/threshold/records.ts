@@ -29,7 +29,7 @@ export interface Convicted extends Conviction {
 export interface Evidence {
 	/** The epoch before; undefined for the first. */
 	readonly previous: CertifiedEpoch | undefined;
-	/** In the order of the record; none for epochs of earlier releases. */
+	/** The dealings in record order. Empty for epochs of earlier releases. */
 	readonly dealings: readonly Dealing[];
 }
 

@@ -35,7 +35,9 @@ export type ForecastResult = Forecast & { readonly precision: ReleasePrecision }
 /** After this time, only the minimum number of trials is run. */
 const PATIENCE_MS = 30_000;
 
-/** @throws AlthingError what planning the job, reading the stand-in and trials throw */
+/**
+ * @throws AlthingError the errors of planning the job, reading the stand-in dataset and running the trials
+ */
 export async function performForecast(task: ForecastTask): Promise<ForecastResult> {
 	const endMs = performance.now() + PATIENCE_MS;
 	return {

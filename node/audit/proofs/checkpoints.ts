@@ -108,7 +108,7 @@ export class Checkpoints {
 		return this.#machine.state;
 	}
 
-	/** The members, or this node alone. */
+	/** The federation's members, or only this node if it has no federation. */
 	get electorate(): Electorate {
 		const charter = this.#membership?.federation.chain?.head;
 		return charter === undefined ? { members: [this.state.self], corruption: 0 } : electorateOf(charter);

@@ -65,7 +65,7 @@ export async function verifyStoredLog(
 	}
 }
 
-/** In the order of their sizes. */
+/** Yields the signed heads in order of size. */
 async function* signedHeads(
 	log: AuditLog,
 	to: number,

@@ -39,7 +39,7 @@ import type { Output } from "../common/output.ts";
 import type { StudyOptions } from "./options.ts";
 
 export interface Study {
-	/** In the order of `conditions.jobs`, each with the text of its file. */
+	/** The jobs in the order of `conditions.jobs`, each with its file's text. */
 	readonly files: readonly { readonly text: string; readonly job: SimulatedJob }[];
 	readonly records: Dataset;
 	readonly groupColumn: number | undefined;

@@ -31,14 +31,14 @@ interface ScoreOptions extends Omit<RowsOptions, "stated"> {
 
 interface PartScores {
 	readonly job: string;
-	/** From 1. */
+	/** The part's number, starting at 1. */
 	readonly part: number;
 	readonly records: readonly { readonly key: string; readonly scores: readonly number[] }[];
 }
 
 interface JoinedPredictions {
 	readonly classes: readonly string[];
-	/** In the order, and with the keys, of the first file. */
+	/** The predictions, with the first file's order and keys. */
 	readonly predictions: readonly { key: string; class: string; probabilities: number[] }[];
 	/** Records of the first file that are left out. */
 	readonly unmatched: number;

@@ -34,7 +34,7 @@ export class LocalControlService implements ControlService {
 		this.#store = parts.store;
 	}
 
-	/** Enters the verdict of a privacy audit, before its caller learns it. */
+	/** Logs the verdict of a privacy audit before the caller receives it. */
 	async noteAttack(dataset: string, facts: FactsOf<"observed.attack">, { caller }: Call): Promise<void> {
 		await this.#store.audit.append({ type: "observed.attack", actor: caller.tokenName, dataset, facts });
 	}

@@ -126,7 +126,7 @@ export class Observer {
 		}
 	}
 
-	/** The audit enters its result itself. */
+	/** The ledger audit logs its own result. */
 	async #ledger(isAsked: boolean): Promise<void> {
 		const { budgets, store, runningJobs } = this.#parts;
 		const startMs = performance.now();

@@ -6,7 +6,10 @@ import { complianceRecordsIn } from "./jobRecords.ts";
 
 type Page = z.infer<typeof recordPage>;
 
-/** In the order of their ids. An id begins with its job's, but a budget's is `ACCOUNT/JOB`. */
+/**
+ * Returns a page of records in id order. An id starts with its job's id, except that a budget's is
+ * `ACCOUNT/JOB`.
+ */
 export async function pageOfRecords(
 	store: Store,
 	{ kind, job = "", after = "", limit }: z.infer<typeof recordsRequest>,

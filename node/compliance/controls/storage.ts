@@ -34,7 +34,7 @@ export async function observeStorage(
 }
 
 async function filesWith(store: string, texts: readonly string[]): Promise<string[]> {
-	// Tables and write-ahead logs alone: closing level's LOCK would release this process's lock on it.
+	// Read only tables and write-ahead logs. Closing level's LOCK file would release this process's lock on it.
 	const index = (await readdir(join(store, "index")))
 		.filter((name) => /^\d+\.(ldb|log)$/.test(name))
 		.sort((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10))

@@ -6,7 +6,7 @@ import { type ReportOrder, ReportReader } from "../../../src/compliance/reportin
 import { serveTasks } from "../../workers/serveTasks.ts";
 import { readFonts } from "./fonts.ts";
 
-/** Leaves until there are no more; the last task is answered with the file. */
+/** A batch of leaves, or the final task, which returns the file. */
 export type ReportTask = { readonly leaves: readonly Uint8Array[] } | { readonly integrity: LogIntegrity };
 
 const reader = new ReportReader(workerData as ReportOrder);

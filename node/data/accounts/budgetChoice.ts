@@ -12,7 +12,7 @@ export interface Match {
 export interface BudgetOverride {
 	/** The dataset whose budget to use; the new dataset's own name for a separate budget. */
 	readonly budgetOf?: string | undefined;
-	/** For the audit log. Required with `budgetOf`. */
+	/** The reason to record in the audit log. Required with `budgetOf`. */
 	readonly reason?: string | undefined;
 }
 

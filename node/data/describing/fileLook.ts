@@ -33,7 +33,7 @@ export interface ColumnLook {
 export type NamedFile = Pick<UnreadFile, "path" | "sheet">;
 
 export interface FileLook {
-	/** Without row names. */
+	/** The columns, excluding row names. */
 	readonly columns: readonly ColumnLook[];
 	readonly hasHeader: boolean;
 	readonly warnings: readonly string[];

@@ -63,7 +63,10 @@ function numberIn(text: string): number {
 	return groups === null ? Number.NaN : Number(`${groups[1]!.replace(/[^\d-]/g, "")}.${groups[3] ?? ""}`);
 }
 
-/** A date, a time or both, without what a re-save loses: the century, the order of day and month, seconds and zone. */
+/**
+ * Normalizes a date, a time or both by dropping the parts that re-saving a file can lose: the century, the
+ * order of day and month, seconds and the time zone.
+ */
 function momentIn(text: string): string | undefined {
 	const date = dateIn(text);
 	const minute = minuteIn(date?.time ?? text);

@@ -24,7 +24,7 @@ export function tooManyColumns(path: string): AlthingError {
 	);
 }
 
-/** @param what names the limit and says what to do */
+/** @param what the text that names the limit and the remedy */
 export function pastLimit(
 	path: string,
 	what: string,

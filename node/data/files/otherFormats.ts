@@ -33,7 +33,7 @@ export const OPEN_DOCUMENT: OtherFormat = { what: "an OpenDocument spreadsheet (
 export const UNKNOWN_BINARY: OtherFormat = { what: "a binary file of unknown format", advice: saveAsTable };
 export const GZIPPED_BINARY: OtherFormat = { what: "a Parquet or ZIP file inside gzip", advice: unpack };
 
-/** The first bytes as Latin-1, and a pattern for what cannot be written as a fixed start. */
+/** A format's first bytes as Latin-1, or a pattern if it has no fixed prefix. */
 type Signature = OtherFormat & { readonly start?: string; readonly has?: RegExp };
 
 const STATA = { what: "a Stata file (.dta)", advice: withReadStat("read_dta") };

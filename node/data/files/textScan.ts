@@ -54,7 +54,7 @@ export interface ScannedLayout {
 	/** Rows above the header, empty ones too; above the first record if there is no header. */
 	readonly headerRow: number;
 	readonly header?: "none" | "short" | undefined;
-	/** In each record. */
+	/** The number of cells per record. */
 	readonly cells: number;
 	/** Its separators were blanks, and still are within quotes. */
 	readonly blankSeparated?: true | undefined;

@@ -124,7 +124,7 @@ export async function withUndescribedFile<T>(
 	}
 }
 
-/** Undefined for a column that is left out. Which ones these are follows from public inputs alone. */
+/** Returns undefined for an omitted column. Only public inputs determine which columns are omitted. */
 function formatColumn(
 	{ declared, label }: MeasuringPlan,
 	name: string,

@@ -65,7 +65,7 @@ function remoteFile(url: URL, scheme: "https" | "s3", { table, credentials }: Ad
 	if (table !== undefined) throw refuse("--table applies only to Postgres");
 	if (credentials !== undefined && scheme !== "s3")
 		throw refuse("--credentials applies only to Postgres and S3");
-	// Wildcards would let the owner of the bucket decide what is read.
+	// Wildcards would let the bucket's owner choose the files that are read.
 	if (!/\.parquet$/i.test(url.pathname) || /[*?[\]{}]/.test(decodeURIComponent(url.pathname)))
 		throw refuse("it must name one Parquet file, ending in .parquet");
 	return { url: url.href, ...(credentials === undefined ? {} : { credentialsFile: credentials }) };

@@ -28,9 +28,9 @@ export const bucketCredentialsSchema = z.strictObject({
 });
 
 /**
- * Reads a YAML file of credentials.
- * @throws AlthingError `keystore.permissions` for a file that others may read, `data.credentials` for one that
- *   is missing or holds something else; no error quotes what is in it
+ * Reads a YAML credentials file. Errors never quote its content.
+ * @throws AlthingError `keystore.permissions` if other users can read it, `data.credentials` if it is missing
+ *   or invalid
  */
 export async function readCredentials<Schema extends z.ZodType>(
 	path: string,

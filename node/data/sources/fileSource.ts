@@ -42,8 +42,8 @@ export async function openFile(
 }
 
 /**
- * A file as a table of the engine, whatever its format; closing the engine removes what was copied for it.
- * @param plain places of the columns of a text that are read as numbers
+ * Opens a file of any format as an engine table. Closing the engine removes temporary copies.
+ * @param plain returns the indexes of the text columns that are read as numbers
  * @throws AlthingError `data.unreadable`, `data.malformed`
  */
 export async function openTable(

@@ -63,7 +63,7 @@ export interface UnreadFile {
 
 /** Resource limits for reading, from the node's configuration. */
 export interface StreamSettings {
-	/** For the batches of one job. */
+	/** The memory limit for one job's batches. */
 	readonly batchMemoryMiB: number;
 	/** The limits of one DuckDB instance. */
 	readonly engineMemoryMiB: number;

@@ -65,7 +65,7 @@ export class Outbox {
 		};
 	}
 
-	/** Sends what is due, until the route fails. Never rejects. */
+	/** Sends due notifications until the route fails. Never rejects. */
 	flush(): Promise<void> {
 		this.#sending ??= this.#sendDue()
 			.catch((error: unknown) => this.#failed(error))

@@ -6,7 +6,7 @@ const FIRST_RETRY_MS = 1000;
 const LONGEST_RETRY_MS = 300_000;
 
 export class Backlog {
-	/** In the order of their turns. */
+	/** The waiting jobs, in queue order. */
 	readonly #waiting = new Set<string>();
 	readonly #pauses = new Map<string, { readonly untilMs: number; readonly retryMs: number }>();
 

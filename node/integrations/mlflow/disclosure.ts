@@ -68,7 +68,7 @@ export async function whyWithheld(
 		if (start === undefined || publicModels.includes(start)) return undefined;
 		seen.add(child.id);
 		const { models } = await rpc.call("model.list", {});
-		// The oldest, for a job whose rounds were all void has the hash of its start.
+		// Use the oldest match, because a job whose rounds were all void has the hash of its starting model.
 		const origin = models.findLast(({ hash, job }) => hash === start && !seen.has(job));
 		const parent = origin && (await rpc.call("job.show", { job: origin.job }));
 		if (parent?.promise === undefined)

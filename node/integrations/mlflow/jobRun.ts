@@ -44,7 +44,7 @@ export const RUN_STATUS: Readonly<Record<JobState, RunStatus>> = {
 const ROUNDS_TAG = "althing.rounds";
 const EVALUATED_TAG = "althing.evaluated";
 const MODEL_TAG = "althing.model";
-/** MLflow takes 1,000 metrics in one request. */
+/** MLflow accepts 1,000 metrics per request. */
 const ROUNDS_PER_BATCH = 90;
 
 /**

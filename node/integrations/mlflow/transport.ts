@@ -21,7 +21,7 @@ export interface MlflowRequest {
 }
 
 const TIMEOUT_MS = 30_000;
-/** A file has the time that it takes at 1 Mbit/s, too. */
+/** A file upload gets extra time, assuming at least 1 Mbit/s. */
 const SLOWEST_BYTES_PER_MS = 125;
 /** Only the code is reported, because the message may quote the request and its credentials. */
 const refusal = z.object({ error_code: z.string().regex(/^[A-Z_]{1,64}$/) });
@@ -30,7 +30,7 @@ export class Transport {
 	readonly #config: MlflowConfig;
 	readonly #parts: Pick<IntegrationParts, "directory" | "signal" | "store">;
 	readonly #egress: EgressLog;
-	/** Without a slash at its end. */
+	/** The server's URL, without a trailing slash. */
 	readonly url: string;
 
 	constructor(config: MlflowConfig, parts: Pick<IntegrationParts, "directory" | "signal" | "store">) {

@@ -18,10 +18,13 @@ const METADATA = new Set([
 const GLOBAL_UNICAST = ipaddr.IPv6.parseCIDR("2000::/3");
 const NAT64 = ipaddr.IPv6.parseCIDR("64:ff9b::/96");
 
-/** IPv4 in IPv6 (mapped, NAT64) counts as what it carries; tunnels (6to4, Teredo) and all else are `reserved`. */
+/**
+ * Classifies an address. IPv4 embedded in IPv6 (mapped, NAT64) is classified as the embedded address. Tunnels
+ * (6to4, Teredo) and all other ranges are `reserved`.
+ */
 export function scopeOf(text: string): "public" | "private" | "reserved" {
 	if (isIP(text) === 0 || text.includes("%")) return "reserved";
-	// In the URL's spelling, as the library would take ::a.b.c.d for a mapped address.
+	// Normalize through URL, because the library would treat ::a.b.c.d as a mapped address.
 	const address = ipaddr.parse(isIP(text) === 6 ? new URL(`http://[${text}]`).hostname.slice(1, -1) : text);
 	const isV6 = address instanceof ipaddr.IPv6;
 	if (isV6 && (address.isIPv4MappedAddress() || address.match(NAT64)))

@@ -25,7 +25,7 @@ export interface Outbound {
 	/** The data directory, where relative paths begin. */
 	readonly directory: string;
 	readonly signal: AbortSignal;
-	/** For the whole exchange; default 15 s. */
+	/** The timeout of the whole exchange. Defaults to 15 s. */
 	readonly timeoutMs?: number | undefined;
 	readonly dialer?: Dialer;
 }

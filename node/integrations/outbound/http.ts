@@ -15,8 +15,9 @@ export interface HttpRequest {
 }
 
 /**
- * Resolves with an answer of any status. The caller enters `egress.sent` in the audit log first.
- * @throws AlthingError `egress.bad_answer` beyond 4 MiB, and as {@link withConnection}
+ * Resolves with the response, whatever its status. The caller must first write `egress.sent` to the audit
+ * log.
+ * @throws AlthingError `egress.bad_answer` above 4 MiB, and the errors of {@link withConnection}
  */
 export async function sendHttp(
 	destination: HttpDestination,

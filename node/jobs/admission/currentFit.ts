@@ -21,7 +21,7 @@ interface AcceptedJob {
  * @throws AlthingError with the code of the technique's refusal
  */
 export function requireCurrentFit(job: AcceptedJob, dataset: RegisteredDataset, self: PeerId): void {
-	// Release 0.1 accepted jobs by the exact size, which rounding can take across their limit.
+	// Release 0.1 accepted jobs based on the exact size, and rounding can push the size over their limit.
 	if (job.isOfOldRelease === true) return;
 	const { spec, submitter } = job;
 	const own = { ...dataset, ...publicSizes(dataset), submitted: submitter === self, peer: self };

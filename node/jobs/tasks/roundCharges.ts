@@ -66,7 +66,7 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Charges what the round's contribution costs, durably, before it leaves.
+	 * Durably charges the cost of the round's contribution before it is sent.
 	 * @throws AlthingError `budget.exceeded`, `budget.no_contribution`
 	 */
 	async charge(job: ChargedJob, round: number, attempt: number): Promise<void> {

@@ -55,7 +55,7 @@ export async function createNode(
 			// Also needed to dial through a relay. It only makes reservations for relay.use.
 			circuitRelayTransport(),
 		],
-		// Noise alone: no plain-text fallback, on any transport.
+		// Noise only, with no plaintext fallback on any transport.
 		connectionEncrypters: [noise({ prologueBytes: names.prologue })],
 		streamMuxers: [
 			yamux({
@@ -141,7 +141,8 @@ export async function createNode(
 				},
 				// The outbound stream has no back-pressure ("TODO" in gossipsub/src/stream.ts).
 				maxOutboundBufferSize: 4 * MiB,
-				// A longer message ends the stream for good: twice what an honest member sends (gossip.ts).
+				// A longer message closes the stream permanently, so allow twice an honest member's maximum
+				// (gossip.ts).
 				maxInboundDataLength: 2 * MAX_GOSSIP_BYTES,
 				maxInboundStreams: 2,
 				maxOutboundStreams: 2,

@@ -84,7 +84,7 @@ export class Libp2pNetwork implements Network {
 	/** Limits concurrent requests per peer, so that the excess queues here rather than being refused. */
 	readonly #asking: PermitPool;
 	readonly #versions: PeerVersions;
-	/** Connections whose other end refused our hello for its version: asking again changes nothing. */
+	/** Connections whose peer refused this node's hello because of its version. Retrying would not help. */
 	readonly #mismatched = new WeakMap<Connection, VersionMismatch>();
 	readonly #links = new Map<PeerId, Link>();
 	readonly #opening = new Map<PeerId, Promise<Link>>();
@@ -703,7 +703,7 @@ export class Libp2pNetwork implements Network {
 		if (addresses.length > 0) void attempt();
 	}
 
-	/** Connects anew to members whom announcements no longer reach. */
+	/** Reconnects to members that have stopped receiving announcements. */
 	#mendGossip(): void {
 		const timer = setInterval(() => {
 			for (const { peer, connection } of [...this.#links.values()]) {

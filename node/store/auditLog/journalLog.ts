@@ -47,7 +47,7 @@ export class JournalLog implements AuditLog {
 	#lastTile = new Frontier();
 	/** The Merkle tree of the durable entries. */
 	readonly #tree: TileTree;
-	/** The last of their leaves, which followers and checkpoints ask for again and again. */
+	/** The most recent leaves, which followers and checkpoints request repeatedly. */
 	readonly #recent: Uint8Array[] = [];
 	readonly #salts = salts();
 	readonly #growth = new EventEmitter().setMaxListeners(0);
@@ -123,7 +123,7 @@ export class JournalLog implements AuditLog {
 		return entry;
 	}
 
-	/** Takes an entry into the last tile, or marks a new one for it. */
+	/** Adds an entry to the last tile, or starts a new tile for it. */
 	#place(entry: Entry, hash: Uint8Array, after: ArchivePosition): void {
 		let tile = this.#tiles.at(-1);
 		if (tile === undefined || this.#lastTile.size === TILE_ENTRIES) {

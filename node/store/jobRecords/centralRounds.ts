@@ -11,7 +11,7 @@ const releasedSchema = z.strictObject({
 	attempt: z.int().min(0),
 	/** Hex SHA-256 of the state after the round, which is among the blobs. */
 	state: z.string().regex(/^[0-9a-f]{64}$/),
-	/** With noise, like everything that is released. */
+	/** The metrics, which include noise like every released value. */
 	metrics: z.record(z.string().max(32), z.number()),
 });
 export type Released = z.infer<typeof releasedSchema>;

@@ -228,7 +228,7 @@ export class ApartEdges {
 		return new ApartEdges(graph, edges);
 	}
 
-	/** Reads what {@link bytes} wrote; undefined for anything else. */
+	/** Parses the output of {@link bytes}. Returns undefined for any other input. */
 	static read(graph: CohortGraph, bytes: Uint8Array): ApartEdges | undefined {
 		if (bytes.length % EDGE_BYTES !== 0) return undefined;
 		const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -1,12 +1,12 @@
 /**
- * How many share holders and masked neighbours a member needs, computed from the size of the cohort,
+ * Computes how many share holders and masked neighbors a member needs, from the size of the cohort,
  * the corrupt members and the dropouts to withstand (README.md, "Sparse graphs").
  *
  * | condition | for a random order of the cohort |
  * |-|-|
- * | S1 privacy | n P[Hyp(n, f, ks) >= t] <= 2^-(sigma + 1): nobody has t corrupt holders |
+ * | S1 privacy | n P[Hyp(n, f, ks) >= t] <= 2^-(sigma + 1): no member has t corrupt holders |
  * | S2 privacy | n^2/2 P[Hyp(n, f, km) >= w] <= 2^-(sigma + 1): no two windows of km/2 positions hold w corrupt members |
- * | C lost sums | n P[Hyp(n, n - dropped, ks) < t] <= 2^-40: everybody keeps t holders |
+ * | C lost sums | n P[Hyp(n, n - dropped, ks) < t] <= 2^-40: every member keeps t holders |
  * | D refused survivor sets | n^2/2 P[Hyp(n, n - dropped, km) < w] <= 2^-20: any two windows keep w survivors |
  *
  * S1 and C are those of Bell et al. 2020 and Google's graph_parameter_finder; S2 and D replace their

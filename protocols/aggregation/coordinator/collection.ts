@@ -408,7 +408,7 @@ export class Collection {
 		return true;
 	}
 
-	/** Takes all inputs out of the sum: they will be sent again. */
+	/** Removes all inputs from the sum, before they are sent again. */
 	startAgain(): void {
 		this.sum.clear();
 		this.#summed.clear();

@@ -65,7 +65,7 @@ class CollectStatementsPhase implements Phase {
 	}
 }
 
-/** Workers check the statements' proofs, and compare what they say of the inputs with the inputs themselves. */
+/** Workers verify the statements' proofs and compare their claims with the actual inputs. */
 class CheckStatementsPhase implements Phase {
 	readonly step = "screening";
 	readonly #state: CoordinatorState;

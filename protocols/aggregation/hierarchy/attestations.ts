@@ -30,7 +30,7 @@ export function attestedValue({ statement }: Certificate): Uint8Array {
 export class Attestations {
 	readonly #electorate: Electorate;
 	readonly #slot: Slot;
-	/** Signatures by hex of the value, each member's first value alone. */
+	/** Signatures by hex value. Only each member's first value is kept. */
 	readonly #said = new Map<
 		string,
 		{ readonly one: SignedStatement; readonly signatures: Map<PeerId, Uint8Array> }

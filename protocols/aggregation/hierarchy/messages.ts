@@ -44,7 +44,7 @@ const treeMessages = [
 	z.strictObject({ kind: z.literal("cohortSum"), statement, certificate }),
 	/** To the combiner, from each member: its cohort will have no sum. */
 	z.strictObject({ kind: z.literal("absent"), cohort }),
-	/** To the combiner: the author has checked the proof that a member of its cohort spoiled the sum. */
+	/** To the combiner: the author has verified the proof that a member of its cohort corrupted the sum. */
 	z.strictObject({ kind: z.literal("convictionVote"), offender: peerId, signed: signedStatementSchema }),
 	/**
 	 * A conviction that a quorum of the offender's cohort has verified. The combiner sends it to all members,

@@ -84,7 +84,7 @@ export class RootSum {
 		this.#decision = new SumDecision(
 			{ ...options, isQuorum: quorumOfMostCohorts(cohorts.map((one) => one.electorate)), isLast: false },
 			{
-				// The iteration names who leads the next round first: a combiner must not name a later leader.
+				// The iteration determines the next round's first leader, so a combiner must not name a later one.
 				holds: ({ iteration, proposalHash }) =>
 					iteration <= this.iteration &&
 					(this.#member.accepts(proposalHash) || this.#member.convictions.accepts(proposalHash)),

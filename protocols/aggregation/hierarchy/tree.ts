@@ -101,7 +101,7 @@ export class TreeMember {
 		return { sum: unpackRing(packed, modulusBits, length), survivors, included };
 	}
 
-	/** The round has its root: nothing is repeated any more. */
+	/** Stops retransmissions once the round has its root. */
 	end(): void {
 		this.#vote = undefined;
 	}

@@ -326,7 +326,7 @@ export class Contributor {
 		return { kind: "bundle", bundle, leaves: dealt.leaves, sealed: dealt.sealed };
 	}
 
-	/** In the mates' order; zeros for one that is not on the roster. */
+	/** Returns the edge tags in mate order, with zeros for a mate that is not on the roster. */
 	#edgeTags({ sid, graph }: Roster): Uint8Array {
 		const { self } = this.#context;
 		const all = new Uint8Array(TAG_BYTES * graph.matesOf(self).length);

@@ -21,7 +21,7 @@ export class HeaderLog {
 		const key = `${header.kind} ${header.author} ${about}`;
 		const first = this.#seen.get(key);
 		if (first === undefined) {
-			// Bounds what a flood of signed headers can occupy.
+			// Bounds the memory that a flood of signed headers can use.
 			if (this.#seen.size < 3 * members.length) this.#seen.set(key, header);
 			return true;
 		}

@@ -64,7 +64,7 @@ export class PublicParts {
 			this.#fetched.set(key, part);
 			return true;
 		}
-		// Not what was asked for: the next one may have it.
+		// This is not the requested part, so ask the next member.
 		if (author !== from && from === this.#asked) this.#ask(out);
 		if (author !== from || this.#sent.has(author) || !this.#context.selected.includes(author)) return false;
 		this.#sent.set(author, { hash, part });
@@ -92,7 +92,7 @@ export class PublicParts {
 		return claims.every((claim) => this.partOf(claim) !== undefined);
 	}
 
-	/** In the order of the claims; undefined while one is missing. */
+	/** Returns the parts in claim order, or undefined if any is missing. */
 	partsOf(claims: readonly PartClaim[]): Uint8Array[] | undefined {
 		const parts = claims.map((claim) => this.partOf(claim));
 		return parts.every((part) => part !== undefined) ? parts : undefined;

@@ -106,8 +106,8 @@ export interface RoundSum
 		publicPart?: Uint8Array,
 	): RoundEffects;
 	/**
-	 * Answers `input_wanted` when there is no input for now; {@link provideInput} may still follow. In a buffered round it
-	 * takes the offer back, so that this member takes no seat in a further iteration.
+	 * Answers `input_wanted` when no input is available yet. {@link provideInput} may still follow. In a
+	 * buffered round this withdraws the offer, so that the member does not occupy a seat in later iterations.
 	 */
 	absent(iteration: number, nowMs: number): RoundEffects;
 	/** Buffered rounds: a contribution, trained from this version, waits to be taken. */

@@ -55,7 +55,7 @@ export type VectorPiece =
 			readonly packed: readonly Uint8Array[];
 			readonly add: readonly Uint8Array[];
 			readonly subtract: readonly Uint8Array[];
-			/** In which form the sum is wanted. */
+			/** The format in which to return the sum. */
 			readonly as: "packed" | "values";
 	  })
 	/**

@@ -47,7 +47,7 @@ export interface MaskRemoval {
 	}[];
 }
 
-/** Compares a masked sum with what its survivors say of their inputs. */
+/** Compares a masked sum with the survivors' claims about their inputs. */
 type CompareTask = Ring & {
 	readonly kind: "compare";
 	readonly packed: Uint8Array;
@@ -129,13 +129,13 @@ export type AggregationTaskResult =
 	| { readonly kind: "sum"; readonly packed: Uint8Array }
 	| { readonly kind: "digest"; readonly packed: Uint8Array; readonly hash: Uint8Array }
 	| { readonly kind: "project"; readonly packed: Uint8Array }
-	/** In the task's order: packed, or commitments. */
+	/** The packed vectors or their commitments, in task order. */
 	| { readonly kind: "signs"; readonly vectors: readonly Uint8Array[]; readonly keys: readonly Uint8Array[] }
 	| {
 			readonly kind: "normProven";
 			/** Packed projections of the masked input. */
 			readonly input: Uint8Array;
-			/** In the masks' order. */
+			/** The commitments, in mask order. */
 			readonly commitments: readonly Uint8Array[];
 			readonly lengthClass: number;
 			/** Empty for an input that is too long. */

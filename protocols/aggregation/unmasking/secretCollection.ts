@@ -56,7 +56,7 @@ export class SecretCollection {
 		return [...this.#silent];
 	}
 
-	/** Takes a survivor's own seed; blames it for a seed that is not the committed one. */
+	/** Accepts a survivor's own seed, and blames the survivor if it does not match the commitment. */
 	reveal({ reveal, parts }: MessageOf<"reveal">, from: PeerId, out: Outbox): void {
 		const { author, proposalHash, seed } = reveal;
 		if (author !== from || !this.#silent.has(author)) return;
@@ -68,7 +68,7 @@ export class SecretCollection {
 		this.#takeParts(parts, from, out);
 	}
 
-	/** Takes opened parts of shares; reconstructs a secret once t of them are here. */
+	/** Accepts opened parts of shares, and reconstructs a secret once t of them have arrived. */
 	reply({ sid, parts }: MessageOf<"shareReply">, from: PeerId, out: Outbox): void {
 		if (equalBytes(sid, this.#sharing.roster.sid)) this.#takeParts(parts, from, out);
 	}
@@ -120,7 +120,7 @@ export class SecretCollection {
 		}
 	}
 
-	/** Takes seeds of edges to members whose mask key cannot be reconstructed. */
+	/** Accepts the seeds of edges to members whose mask key cannot be reconstructed. */
 	edgeReply({ sid, edges }: MessageOf<"edgeReply">, from: PeerId, out: Outbox): void {
 		if (!equalBytes(sid, this.#sharing.roster.sid) || !this.#survivors.has(from)) return;
 		for (const { peer, seed } of edges) {
@@ -135,7 +135,7 @@ export class SecretCollection {
 		}
 	}
 
-	/** Takes a dropped member's own seeds towards the survivors. */
+	/** Accepts a dropped member's own seeds for its edges to the survivors. */
 	ownEdges({ sid, edges }: MessageOf<"ownEdges">, from: PeerId, out: Outbox): void {
 		if (!equalBytes(sid, this.#sharing.roster.sid) || !this.#dropped.has(from)) return;
 		for (const { peer, seed } of edges) {

@@ -37,7 +37,9 @@ export interface UnmaskingSecrets {
 	readonly seeds: readonly Uint8Array[];
 	/** For each of U2, sorted, the rest of its leaf in the tree of sharings. */
 	readonly rests: readonly Uint8Array[];
-	/** For each dropped member, sorted: its seed commitment, whose seed stays closed, and its masks. */
+	/**
+	 * For each dropped member, in sorted order, its seed commitment and its masks. The seed is not revealed.
+	 */
 	readonly dropped: readonly { readonly commitment: Uint8Array; readonly masks: DroppedSecrets }[];
 	/** The roster and its leaves; empty where no mask secret is opened. */
 	readonly roster: readonly {

@@ -36,7 +36,7 @@ const hash = bytes(32);
 const peer = z.string().min(40).max(64);
 /** Sibling hashes in a tree over what was dealt, joined (crypto/primitives/merkle.ts). */
 const path = bytesUpTo(MAX_PROOF_BYTES);
-/** One bit for each of those who may contribute (memberSet.ts). */
+/** One bit per eligible contributor (memberSet.ts). */
 const members = bytesUpTo(MAX_COHORT / 8);
 /** One entry per member of a neighborhood, including the member itself. */
 const perNeighbour = <T extends z.ZodType>(of: T) => z.array(of).max(MAX_NEIGHBOURS + 1);
@@ -246,7 +246,7 @@ function messageSchema(computations: PublicComputations) {
 		/** Shows the receiver the statements of mates that contradict its own. */
 		z.strictObject({ kind: z.literal("disputed"), statements: perMember(screenStatement) }),
 		z.strictObject({ kind: z.literal("edgeSeeds"), sid: hash, edges: edgeSeeds }),
-		/** With the masked sum. */
+		/** Sent with the masked sum as its payload. */
 		z.strictObject({
 			kind: z.literal("propose"),
 			proposed,

@@ -45,7 +45,7 @@ export const answerSchema = z.strictObject({
 	/** After the last of the statements. */
 	cursor: cursorSchema,
 	statements: z.array(statementSchema).max(MAX_STATEMENTS),
-	/** For a receiver that has lost the statements that named them. */
+	/** The messages in flight, repeated for a receiver that has lost the statements that named them. */
 	underWay: z.array(hash).max(MAX_UNDER_WAY),
 	/** RFC 6962 inclusion proofs in the order asked for, the hashes of each joined. */
 	proofs: z.array(bytesUpTo(64 * 32)).max(MAX_PROOFS),

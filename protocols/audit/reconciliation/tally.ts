@@ -3,7 +3,7 @@ export class Tally {
 	readonly #counts = new Map<string, number>();
 	#size = 0;
 
-	/** With repetitions. */
+	/** The number of hashes, including duplicates. */
 	get size(): number {
 		return this.#size;
 	}

@@ -91,7 +91,8 @@ export class Witness {
 			const paidUntilMs = Math.max(nowMs, this.#writesPaidUntilMs.get(log) ?? 0) + WRITE_INTERVAL_MS;
 			if (paidUntilMs > nowMs + WRITE_BURST * WRITE_INTERVAL_MS) return;
 			this.#writesPaidUntilMs.set(log, paidUntilMs);
-			// Durable before the cosignature leaves, so that no restart makes this witness sign a second branch.
+			// Persist before sending the cosignature, so that a restart cannot make this witness sign a second
+			// branch.
 			this.#state.write(step, { kind: "cosigned", head });
 		}
 		this.#relayed.delete(log);

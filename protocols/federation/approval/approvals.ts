@@ -44,7 +44,10 @@ export class Approvals {
 		this.#options = options;
 	}
 
-	/** Takes up what was written down before a restart, and what the policy would have approved since. */
+	/**
+	 * Restores the state persisted before a restart, and approves the requests that the policy would have
+	 * approved since.
+	 */
 	restore(out: Out, chain: CharterChain, promises: readonly FederationWriteAhead[], nowMs: number): void {
 		for (const promise of promises) {
 			if (promise.kind === "request") this.#restoreRequest(chain, promise.request);
@@ -57,7 +60,7 @@ export class Approvals {
 		}
 	}
 
-	/** The chain has a new version: drops what no longer applies. True when anything went. */
+	/** Drops the requests that a new charter version makes obsolete. Returns whether any were dropped. */
 	prune(chain: CharterChain): boolean {
 		return this.pending.prune(chain, this.#createdAt(chain));
 	}
@@ -89,7 +92,7 @@ export class Approvals {
 		};
 	}
 
-	/** Takes a request that is not in the chain yet, from its author or from a member that passes it on. */
+	/** Accepts a request that is not yet in the chain, from its author or a forwarding member. */
 	receive(out: Out, chain: CharterChain, from: PeerId, request: ChangeRequest, nowMs: number): void {
 		if (this.pending.get(requestIdOf(request)) !== undefined) return;
 		if (!verifyChangeRequest(request)) {

@@ -52,7 +52,10 @@ export class PendingRequests implements Verified {
 		return true;
 	}
 
-	/** Drops what no longer applies to the chain's head (decided, expired, overtaken). True when anything went. */
+	/**
+	 * Drops the requests that are decided, expired or superseded at the chain's head. Returns whether any were
+	 * dropped.
+	 */
 	prune(chain: CharterChain, createdAt: string): boolean {
 		let dropped = false;
 		for (const [id, { request }] of this.#requests) {

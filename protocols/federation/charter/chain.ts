@@ -56,7 +56,7 @@ export type ChainLink = z.infer<typeof chainLinkSchema>;
 export interface ForkProof {
 	readonly version: number;
 	readonly links: readonly [ChainLink, ChainLink];
-	/** Members whose signatures stand under both. */
+	/** The members that signed both. */
 	readonly suspects: readonly PeerId[];
 }
 
@@ -100,7 +100,7 @@ export class CharterChain implements ChainHistory {
 		this.usedRequests = usedRequests;
 	}
 
-	/** A chain of the founding charter alone, with the founder as its only member. */
+	/** Creates a chain that holds only the founding charter, with the founder as its only member. */
 	static found(
 		founder: SigningKey,
 		content: {

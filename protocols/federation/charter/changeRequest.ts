@@ -55,7 +55,7 @@ export function verifyChangeRequest(request: ChangeRequest): boolean {
 	return verifySignature(request.author, requestBytes(unsigned), signature);
 }
 
-/** Hex SHA-256 of what the author signed. */
+/** Returns the hex SHA-256 of the signed content. */
 export function requestIdOf(request: ChangeRequest): string {
 	const { signature: _, ...unsigned } = request;
 	return toHex(sha256(requestBytes(unsigned)));

@@ -25,7 +25,7 @@ function guaranteeOf(charter: Charter): string {
 	return `This federation is protected against up to ${corruptMembers(corruption)} of ${members}, who can submit false data or ${stalled} but cannot forge a decision or break a job's disclosure statement while its other assumptions hold`;
 }
 
-/** No command changes `assumedCorruptFraction`, so another one takes a new federation. */
+/** No command changes `assumedCorruptFraction`, so a different value requires a new federation. */
 function remedyOf(charter: Charter): string {
 	const wanted = electorateOf(charter).corruption + 1;
 	const members = charter.members.length;

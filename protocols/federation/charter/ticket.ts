@@ -69,8 +69,8 @@ export function formatTicket(ticket: Ticket): string {
 }
 
 /**
- * Reads a ticket's text; white space around and line breaks within are forgiven.
- * @throws AlthingError `federation.bad_ticket` saying what is wrong with it
+ * Parses a ticket, ignoring surrounding whitespace and line breaks.
+ * @throws AlthingError `federation.bad_ticket` with the reason
  */
 export function parseTicket(text: string): Ticket {
 	if (text.length > MAX_TEXT) throw badTicket("it is too long");

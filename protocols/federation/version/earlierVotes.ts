@@ -46,7 +46,7 @@ export class EarlierVotes {
 	}
 
 	/**
-	 * Takes a vote for the version after the chain's head; ignores others, and what it knows.
+	 * Adds a vote for the version after the chain's head. Ignores duplicates and votes for other versions.
 	 * @throws AlthingError `federation.invalid_proposal`
 	 */
 	add({ ballot, proposal }: EarlierVote): void {

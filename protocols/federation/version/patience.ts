@@ -28,8 +28,8 @@ export class Patience {
 	}
 
 	/**
-	 * Lets time pass; to be called every {@link DECISION_TICK_MS} while there is something to decide.
-	 * @returns what to write down, when the iteration is new or the wall clock went back behind its beginning
+	 * Advances the clock. Call every {@link DECISION_TICK_MS} while there is something to decide.
+	 * @returns the record to persist, if the iteration is new or the wall clock moved back before its start
 	 */
 	look(
 		iteration: number,

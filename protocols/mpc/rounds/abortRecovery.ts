@@ -229,8 +229,9 @@ export class AbortRecovery {
 	}
 
 	/**
-	 * Whether an honest computing party has stopped without storing shares, so that nothing can be opened any more. A
-	 * party outside the committee needs the committee's word for that: those outside can be a quorum by themselves.
+	 * Whether an honest computing party has stopped without storing shares, so that nothing can be opened. A
+	 * party outside the committee needs the committee to confirm this, because the outside parties can form a
+	 * quorum on their own.
 	 */
 	get #isNeverOpened(): boolean {
 		const { self, computing, threshold, mayBeOpened } = this.#options;

@@ -83,7 +83,7 @@ export interface WrittenRound extends Trial {
 }
 
 export interface RoundsStanding {
-	/** In order, from the first round on. */
+	/** The applied rounds, in order from the first. */
 	readonly applied: readonly AppliedRound[];
 	/** Returns a round's records, which may be empty. */
 	written(round: number): WrittenRound;

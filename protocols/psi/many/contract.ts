@@ -10,7 +10,7 @@ import type { SideMessage } from "./messages.ts";
 export interface ManyOptions {
 	readonly self: SigningKey;
 	readonly jobId: string;
-	/** In an order that is the same for all; the first is the hub. */
+	/** The parties, in an order that all agree on. The first is the hub. */
 	readonly parties: readonly PeerId[];
 	/** The hash of everything that the parties must agree on. */
 	readonly planHash: Uint8Array;
@@ -26,7 +26,7 @@ export interface ManyOptions {
 	readonly maximumKeysQueried?: number | undefined;
 	/** The time after which silent parties are reported. */
 	readonly phaseTimeoutMs: number;
-	/** For nonces and the keys that secrets are agreed with. */
+	/** The randomness source for nonces and key agreement. */
 	readonly random: RandomBytes;
 	/** The journal's records of this job, in order. */
 	readonly promises: readonly Uint8Array[];

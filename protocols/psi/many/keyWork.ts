@@ -68,7 +68,7 @@ export type KeyWork =
 			readonly fewest: number;
 	  };
 
-/** @throws AlthingError `psi.bad_point`, `psi.bad_table` for what another party sent */
+/** @throws AlthingError `psi.bad_point`, `psi.bad_table` for invalid data from another party */
 export function runKeyWork(work: KeyWork): Uint8Array {
 	switch (work.kind) {
 		case "blind":

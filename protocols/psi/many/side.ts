@@ -23,7 +23,7 @@ import type { KeyWork } from "./keyWork.ts";
 import { MAX_REASON_LENGTH, type SideMessage } from "./messages.ts";
 import { encodeWriteAhead, type Standing, standingIn } from "./writeAhead.ts";
 
-/** How often what is missing is asked for again. */
+/** The interval between repeated requests for missing data. */
 const TICK_MS = 1000;
 /** Tasks that this node may lose, say for memory, before it gives up. */
 const MAX_OWN_FAILURES = 3;
@@ -164,7 +164,7 @@ export abstract class Side
 		return this.#tasks.has(`${this.#serial}/${id}`);
 	}
 
-	/** @param from whose bytes it works on */
+	/** @param from the party whose bytes the task processes */
 	protected compute(
 		out: Collector,
 		id: string,
@@ -265,7 +265,7 @@ export abstract class Side
 
 	protected endBy(out: Collector, by: PeerId, code: string, reason: string): void {
 		if (this.#isDone) return;
-		// The others would take a forwarded reason for the hub's own finding.
+		// Name the source, or the others would mistake a forwarded reason for the hub's own finding.
 		const forwarded = `${by} reports: ${reason}`.slice(0, MAX_REASON_LENGTH);
 		this.#tellEnd(out, { kind: "end", code, reason: forwarded }, by);
 		this.#stop(out, by, code, reason);

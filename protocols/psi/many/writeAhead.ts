@@ -72,7 +72,10 @@ export function recordsOfPart(records: readonly Uint8Array[], hub: number): read
 		.flatMap((promise) => (promise.kind === "part" && promise.hub === hub ? [promise.record] : []));
 }
 
-/** Hashes (hex) of what the journal's records name. @throws AlthingError `psi.bad_record` */
+/**
+ * Returns the hex hashes of the blobs that the journal's records refer to.
+ * @throws AlthingError `psi.bad_record`
+ */
 export function blobsNeeded(records: readonly Uint8Array[]): readonly string[] {
 	return records.flatMap((record) => {
 		const promise = decodeWriteAhead(record);

@@ -102,7 +102,7 @@ export class Archive {
 		return entry;
 	}
 
-	/** @returns a function that takes the XML piece by piece, and null at its end */
+	/** @returns a function that accepts the XML in chunks, followed by null */
 	#parser(visitor: XmlVisitor): (text: string | null) => void {
 		const parser = new SaxesParser();
 		const local = (name: string) => name.slice(name.indexOf(":") + 1);

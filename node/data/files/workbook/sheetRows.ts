@@ -9,7 +9,7 @@ const MAX_ROWS = 2 ** 20;
 const MAX_SHEET_COLUMNS = 2 ** 14;
 
 interface SheetCell {
-	/** From 0. */
+	/** The column index, starting at 0. */
 	readonly column: number;
 	readonly text: string;
 	/** It is stored as a number, not as a text. */
@@ -17,7 +17,7 @@ interface SheetCell {
 }
 
 export interface SheetRow {
-	/** From 1, as Excel shows it. */
+	/** The row number as Excel shows it, starting at 1. */
 	readonly number: number;
 	/** The cells that hold something, left to right. Never empty. */
 	readonly cells: readonly SheetCell[];

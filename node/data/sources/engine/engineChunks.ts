@@ -6,11 +6,12 @@ import type { LockedEngine } from "./lockedEngine.ts";
 import type { Table } from "./table.ts";
 
 /**
- * Yields what `copy` makes of each chunk. The engine's chunk is not held meanwhile: an object that outlives a few
- * garbage collections waits for a full one, and half a megabyte with it.
+ * Yields the result of `copy` for each chunk. The engine's chunk is released first: an object that survives a
+ * few minor garbage collections stays until a full one, and keeps half a megabyte alive.
  * @param select SQL expressions
- * @param table `records` is compared with the number of records read
- * @throws AlthingError `data.unreadable`, `data.malformed`, and as the table explains the engine's errors
+ * @param table its `records` is compared with the number of records read
+ * @throws AlthingError `data.unreadable`, `data.malformed`, and the engine's errors as the table translates
+ *   them
  */
 export async function* engineChunks<T>(
 	{ connection }: LockedEngine,

@@ -19,7 +19,7 @@ export interface TableColumn {
 	readonly isRowNames?: boolean | undefined;
 	/** For a zoned timestamp, the SQL expression of its local time. */
 	readonly localSql?: string;
-	/** For the operator, if the column is read. */
+	/** A warning for the operator, shown if the column is read. */
 	readonly warning?: string;
 }
 
@@ -40,11 +40,11 @@ export interface Table {
 	readonly columns: readonly TableColumn[];
 	/** The source's own count, which every pass must reach. */
 	readonly records?: number | undefined;
-	/** For the operator, about how the file's structure was read. */
+	/** Warnings for the operator about how the file's structure was read. */
 	readonly warnings?: readonly string[];
 	readonly linesOf?: LineFinder;
 	readonly hasTypedFractions?: SourceTexts["hasTypedFractions"];
-	/** For the raw codes of cells, and for datasets that were registered without formats. */
+	/** The notation used for raw cell codes, and for datasets that were registered without formats. */
 	readonly notation: Notation;
 	/** Converts a DuckDB error, whose own message may quote a record. */
 	readonly explain: (error: unknown) => AlthingError;

@@ -65,7 +65,7 @@ export async function openPostgres(table: PostgresTable, description: DatasetSch
 			);
 		const columns = rows.map(([column, type]) => markingRowNames(postgresColumn(column, type)));
 		const zone = columns.some(({ isZoned }) => isZoned) ? await sessionZone(client) : undefined;
-		// Every type has a text, and it is what a CSV export of the table holds.
+		// Every type has a text form, which matches a CSV export of the table.
 		const selected = columns.map((column) => `${sqlName(column.name)}::text`);
 		const query = `SELECT ${selected.join(", ")} FROM ${sqlName(table.schema)}.${sqlName(table.table)}`;
 		const wanted = describedColumns(description, columns, name);

@@ -9,7 +9,7 @@ import { markingRowNames } from "../engine/rowNames.ts";
 import type { Table } from "../engine/table.ts";
 import { columnsOf, NO_PATH_COLUMNS } from "./parquetTable.ts";
 
-/** Without these, records with many keys or with rare ones are taken for one column of maps. */
+/** Without these options, records with many or rare keys are read as a single column of maps. */
 const ALL_KEYS =
 	"maximum_depth = 1, sample_size = -1, map_inference_threshold = -1, field_appearance_threshold = 0";
 

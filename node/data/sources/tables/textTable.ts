@@ -40,7 +40,7 @@ export function textTable(format: TextFormat, { path, copy, plain = new Set() }:
 	}));
 	const columns = textColumns(format).map((column, place) => ({ ...column, ...cells[place]! }));
 	const types = cells.map(({ sqlName: name, type }) => `${sqlText(name)}: ${sqlText(type)}`);
-	// Padding is for empty rows alone: the format has been found to have no short record.
+	// Only empty rows need padding, because the format check found no short records.
 	const padding = format.blankRows === "short" ? "null_padding = true, parallel = false, " : "";
 	const quote = sqlText(format.literalQuotes ? "" : '"');
 	const read =

@@ -60,7 +60,7 @@ async function decisions(rpc: Rpc): Promise<Condition[]> {
 	}));
 }
 
-/** Each round is a condition of its own, which the next one ends. */
+/** Each round is a separate condition, which ends when the next round starts. */
 async function jobs(rpc: Rpc): Promise<Condition[]> {
 	const listed = await rpc.call("job.list", {}).catch(ignoreNoFederation);
 	return (listed?.jobs ?? [])

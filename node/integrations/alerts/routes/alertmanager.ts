@@ -25,7 +25,7 @@ export function alertmanager(route: RouteOf<"alertmanager">): Transport {
 
 function postable(notification: Notification) {
 	const { alert, rule, severity, node, organization, summary, remedy, firedAt, resolvedAt } = notification;
-	// To Prometheus, `job` is what it scrapes.
+	// Prometheus reserves the `job` label for scrape targets.
 	const { job, ...labels } = notification.labels;
 	const alertname = `Althing${rule.replace(/(?:^|[._])(.)/g, (_, initial: string) => initial.toUpperCase())}`;
 	// At midnight, so that the repeats of one day are one message, with one entry in the audit log.

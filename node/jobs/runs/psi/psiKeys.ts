@@ -53,7 +53,7 @@ interface UnderWay {
 export class PsiKeys {
 	readonly #site: LocalWork;
 	readonly #atSite: WorkerTasks<PsiWorkerTasks>;
-	/** By job. */
+	/** The work in progress for each job. */
 	readonly #underWay = new Map<string, UnderWay>();
 
 	constructor(site: LocalWork) {

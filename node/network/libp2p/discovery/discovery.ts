@@ -31,10 +31,9 @@ export class Discovery {
 	}
 
 	/**
-	 * Looks ourselves up, which fills the routing tables on the way and connects to those
-	 * who are met. A private DHT stays empty without it: kad-dht's first self-query
-	 * runs on an empty table and its next comes five minutes later (1.9 of 19 entries after
-	 * 60 s, measured).
+	 * Looks up this node's own id, which fills routing tables and connects to the peers on the path. A private
+	 * DHT would otherwise stay nearly empty: kad-dht's first self-query runs on an empty table, and the next
+	 * one follows five minutes later.
 	 */
 	fill(): Promise<void> {
 		const key = this.#self.toMultihash().bytes;
@@ -60,7 +59,7 @@ export class Discovery {
 				if (event.name === "PROVIDER" || event.name === "PEER_RESPONSE") event.providers.forEach(add);
 			}
 		} catch (error) {
-			// A query cut off by its time limit still found what it found.
+			// Keep the results of a query that timed out.
 			this.#log.debug({ error: String(error) }, "provider query ended early");
 		}
 		return [...found].map(([peer, addresses]) => ({ peer, addresses: [...addresses] }));

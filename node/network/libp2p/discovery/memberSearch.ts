@@ -59,7 +59,8 @@ export class MemberSearch {
 		this.#state = "looking";
 		this.#pauseMs = Math.min(Math.max(FIRST_PAUSE_MS, 2 * this.#pauseMs), longestPauseMs);
 		if (!this.#isFilled || missesSomebody()) {
-			// A member may have started at another address. Later its record is for those whom it misses.
+			// A member may have started at a new address, so it announces itself once. Later its record serves the
+			// members that it cannot reach.
 			const announces = !this.#isFilled && isMember();
 			this.#isFilled = true;
 			await discovery.fill();

@@ -24,9 +24,9 @@ export class PeerRecords extends BaseDatastore {
 	#strangersBytes = 0;
 
 	/**
-	 * @param book keeps what concerns members
-	 * @param isMember members of the charter, and this node itself
-	 * @param provider key under which the federation's nodes find one another
+	 * @param book stores the records about members
+	 * @param isMember whether a peer is a charter member or this node
+	 * @param provider the key under which the federation's nodes find one another
 	 */
 	constructor(book: Datastore, isMember: (peer: PeerId) => boolean, provider: CID) {
 		super();

@@ -10,10 +10,10 @@ interface Target {
 }
 
 /**
- * Keeps a link to every wanted peer: redials with jittered, doubling pauses up to a cap.
+ * Maintains a link to every wanted peer by redialing with capped exponential backoff and jitter.
  *
- * js-libp2p's own reconnection is switched off: it gives up for good after five failures,
- * removing the keep-alive tag, and can leave the dial queue stuck (js-libp2p #3289).
+ * js-libp2p's own reconnection is disabled: it gives up permanently after five failures, removes the
+ * keep-alive tag, and can leave the dial queue stuck (js-libp2p #3289).
  */
 export class Redialer {
 	readonly #self: PeerId;

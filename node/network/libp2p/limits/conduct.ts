@@ -88,7 +88,7 @@ export class Conduct {
 		this.#cut(peer, code);
 	}
 
-	/** Drops what is kept of a peer without connections; a ban stays until it ends. */
+	/** Forgets a peer without connections. A ban remains until it expires. */
 	forget(peer: PeerId): void {
 		this.#records.delete(peer);
 	}

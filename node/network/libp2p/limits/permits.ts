@@ -67,7 +67,7 @@ export class PermitPool {
 				const at = this.#waiting.indexOf(waiter);
 				if (at >= 0) this.#waiting.splice(at, 1);
 				reject(signal.reason);
-				// It may have been what others waited behind.
+				// The aborted waiter may have been blocking others.
 				this.#serve();
 			};
 			signal.addEventListener("abort", onAbort, { once: true });

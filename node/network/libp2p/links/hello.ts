@@ -91,7 +91,7 @@ const refusalSchema = z.object({
 	code: z.string().max(80),
 	message: z.string().max(1000),
 	handler: z.boolean(),
-	/** With `network.version_mismatch`; the first release left it out. */
+	/** Sent with `network.version_mismatch`, except by the first release. */
 	speaks: versionSchema.optional(),
 });
 

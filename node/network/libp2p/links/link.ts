@@ -124,7 +124,7 @@ export class Link {
 		this.#pending = pending;
 		this.#deps = deps;
 		this.#openedMs = deps.nowMs();
-		// Four fifths of what the peer allows, so that an honest burst is never taken for a flood.
+		// Use four fifths of the peer's limit, so that an honest burst is never mistaken for a flood.
 		const rate = remote.messagesPerSecond * 0.8;
 		this.#pace = new TokenBucket(rate, rate * 4, deps.nowMs());
 		this.#endHeartbeat = deps.heartbeat.add(() => this.#beat());
@@ -135,7 +135,7 @@ export class Link {
 		return !this.#closed;
 	}
 
-	/** A request id, fixed before the request leaves so that a payload can answer it. */
+	/** Allocates a request id before the request is sent, so that a payload can answer it. */
 	newId(): number {
 		const id = this.#nextId;
 		this.#nextId = id === 0xffffffff ? 1 : id + 1;
@@ -147,10 +147,11 @@ export class Link {
 	}
 
 	/**
-	 * Writes a message or request frame (those of one name leave in the order of the calls) and
-	 * waits for its answer. Rejects with `network.unreachable` when the link ends first, with
-	 * `network.busy` when too much of that name waits to leave, or with the signal's reason.
-	 * @param until a signal, or the ms after which it rejects with a `TimeoutError`: a timer costs far less
+	 * Writes a message or request frame and waits for its answer. Frames with the same name are sent in call
+	 * order. Rejects with `network.unreachable` if the link closes first, with `network.busy` if too much is
+	 * queued under that name, or with the signal's reason.
+	 * @param until a signal, or a timeout in ms after which it rejects with a `TimeoutError`. A timer is much
+	 *   cheaper than a signal.
 	 */
 	ask(
 		type: FrameType,
@@ -232,7 +233,7 @@ export class Link {
 		}
 		const isAwaited = this.#pending.size > 0 || this.#askedMs > seenMs;
 		if (!isAwaited && !isLongAgo(seenMs) && now < this.#rttDueMs) return;
-		// Soon again on a new link, whose first round trips wait for all that a start has to do.
+		// Measure again soon on a new link, because startup work delays its first round trips.
 		this.#rttDueMs = now + Math.min(now - this.#openedMs, LONGEST_RTT_AGE_MS);
 		this.#pingSent = { id: this.newId(), atMs: now };
 		this.#wire.write(encodeFrame(FRAME.ping, this.#pingSent.id)).catch((error) => this.close(error));

@@ -24,7 +24,7 @@ export class PeerVersions {
 		this.#nameOf = nameOf;
 	}
 
-	/** Keeps what a peer said, and warns when that is new and cannot work. */
+	/** Records a peer's version, and warns if it is new and incompatible. */
 	heard(peer: PeerId, { protocolVersion, softwareVersion }: SpokenVersion): void {
 		const before = this.#said.get(peer);
 		this.#said.set(peer, { protocolVersion, softwareVersion });

@@ -18,9 +18,9 @@ export class SendQueue {
 	}
 
 	/**
-	 * Queues a frame behind those of its channel.
-	 * @throws AlthingError `network.busy` when the channel's frames that wait take too much: other
-	 *   channels do not notice, and nothing was sent
+	 * Appends a frame to its channel's queue.
+	 * @throws AlthingError `network.busy` if that queue is full. Nothing is sent, and other channels are
+	 *   unaffected.
 	 */
 	push(channel: string, frame: Uint8Array): void {
 		const waiting = this.#waitingBytes.get(channel) ?? 0;

@@ -239,7 +239,7 @@ export class ControlServer {
 		}
 	}
 
-	/** The frame's packet with its payload, or undefined after saying what is wrong. */
+	/** Returns the frame's packet with its payload, or reports the error and returns undefined. */
 	#packet(peer: PeerId, frame: Frame, wire: Wire): Packet | undefined {
 		try {
 			checkName(frame.name);

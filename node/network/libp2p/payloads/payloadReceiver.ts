@@ -96,7 +96,10 @@ export class PayloadReceiver {
 		return sizeBytes <= this.#largestSmallBytes ? this.#small : this.#large;
 	}
 
-	/** Takes the payload of `transfer` out, freeing its permit; undefined when it never came or has expired. */
+	/**
+	 * Removes and returns the payload of `transfer`, freeing its permit. Returns undefined if it never arrived
+	 * or has expired.
+	 */
 	claim(peer: PeerId, transfer: string): Uint8Array | undefined {
 		const key = `${peer}/${transfer}`;
 		const complete = this.#complete.get(key);
@@ -285,7 +288,7 @@ export class PayloadReceiver {
 		await wire.close();
 	}
 
-	/** Keeps what a broken stream brought, in case the sender offers the same bytes again. */
+	/** Keeps the bytes received on a broken stream, in case the sender offers the same payload again. */
 	#park(partial: Partial_, stream: Stream): void {
 		if (this.#partial.get(partial.key) !== partial || partial.stream !== stream) return;
 		partial.stream = undefined;

@@ -68,7 +68,7 @@ export function encodeFrame(
 	return bytes;
 }
 
-/** Decodes what follows the length. Throws `network.malformed`. */
+/** Decodes the part of a frame after its length prefix. Throws `network.malformed`. */
 export function decodeFrame(bytes: Uint8Array): Frame {
 	const fixed = HEADER_BYTES - 4;
 	const [type, nameLength, transferLength] = [bytes[0], bytes[5], bytes[6]];
@@ -100,7 +100,7 @@ export function readInlinePayload(bytes: Uint8Array, maxBlobBytes: number): Pack
 	const blobAt = 4 + uint32At(bytes, 0);
 	if (blobAt >= bytes.length || bytes.length > Math.min(4 + MAX_INLINE_BYTES, blobAt + maxBlobBytes))
 		throw malformed("a message whose payload is missing or too long");
-	// Memory of its own, as every payload has: it is moved to workers, and read as words.
+	// Copy into a separate buffer, like every payload, because it is transferred to workers and read as words.
 	return { body: bytes.subarray(4, blobAt), blob: new Uint8Array(bytes.subarray(blobAt)) };
 }
 
@@ -131,9 +131,9 @@ export class FrameCutter {
 	}
 
 	/**
-	 * Takes `chunk` and calls `onFrame` for each complete frame until the chunk is used up
-	 * or `onFrame` answers false; returns the unused rest. Throws `network.too_large`
-	 * before it allocates anything for a frame that announces too much.
+	 * Consumes `chunk`, calling `onFrame` for each complete frame until the chunk is exhausted or `onFrame`
+	 * returns false. Returns the unused bytes. Throws `network.too_large` for an oversized frame, before
+	 * allocating anything for it.
 	 */
 	push(chunk: Uint8Array, onFrame: (frame: Uint8Array) => boolean): Uint8Array {
 		let at = 0;

@@ -4,7 +4,7 @@ import { FrameCutter } from "./frames.ts";
 
 /** Smaller slices only cost CPU: 6.5 s/GB at 16 KiB, 2.4 s/GB at 4 MiB (measured). */
 export const SLICE_BYTES = 4 * 1024 * 1024;
-/** A write that the remote does not take for this long fails the stream. */
+/** The stream fails if the remote does not accept a write for this long. */
 const STALL_MS = 30_000;
 
 /**
@@ -55,11 +55,10 @@ export interface WireEvents {
 }
 
 /**
- * A libp2p stream as frames, or as raw bytes once {@link Wire.raw} is called.
+ * Wraps a libp2p stream as frames, or as raw bytes once {@link Wire.raw} is called.
  *
- * Nothing thrown while reading leaves the listener: js-libp2p 3 lets an exception in a
- * `message` listener become an uncaughtException of the process, by which one malformed
- * frame would stop the daemon.
+ * Errors thrown while reading never escape the listener. js-libp2p 3 turns an exception in a `message`
+ * listener into an uncaughtException, so one malformed frame would stop the daemon.
  */
 export class Wire {
 	readonly stream: Stream;
@@ -98,7 +97,7 @@ export class Wire {
 		if (stream.status !== "open") queueMicrotask(() => end(new Error(`the stream is ${stream.status}`)));
 	}
 
-	/** From now on hands every byte to `sink` instead of cutting frames. */
+	/** Passes all further bytes to `sink` instead of splitting them into frames. */
 	raw(sink: (chunk: Uint8Array) => void): void {
 		this.#raw = sink;
 	}
