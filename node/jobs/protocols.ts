@@ -33,6 +33,8 @@ type Given = Omit<JobPlanRequest, "spec">;
 export interface ProposedTraining {
 	readonly spec: ResolvedSpecification;
 	readonly who: Participation;
+	/** The retired options that were replaced. */
+	readonly notices: string[];
 }
 
 export class Protocols {
@@ -70,6 +72,7 @@ export class Protocols {
 			records,
 			...link,
 			protocols: [...protocols],
+			...(training?.notices.length ? { notices: training.notices } : {}),
 		};
 	}
 
@@ -80,13 +83,14 @@ export class Protocols {
 	async training(job: OpenJob): Promise<ProposedTraining | undefined> {
 		if (!ALL_TECHNIQUES.some(({ name, trains }) => trains && name === job.technique)) return undefined;
 		const { charter, datasets } = this.#options;
+		const notices: string[] = [];
 		const checked = checkAnyJob(
 			await datasets.attachedJobs.named(job),
-			undefined,
+			(notice) => notices.push(notice),
 			(name) => datasets.get(name)?.description,
 		);
 		const spec = resolveSpecification(asProposed(checked), datasets.get(checked.data.set)?.description);
-		return { spec, who: requireCharter(spec, charter()) };
+		return { spec, who: requireCharter(spec, charter()), notices };
 	}
 
 	#circumstances(job: OpenJob, { records, ...link }: Given, known?: Participation): Circumstances {

@@ -11,7 +11,6 @@ import { readSpecification } from "../jobs/specification.ts";
 import { namedTrainerSchema } from "../techniques/training/job/modelChoice.ts";
 import {
 	checkSignedJob,
-	inThisVersion,
 	jobHeadSchema,
 	type ResolvedSpecification,
 	resolveSpecification,
@@ -100,10 +99,10 @@ const ANY_TRAINER = { code: HASH, base: HASH, start: HASH, layout: [["any", [1]]
 
 /**
  * Parses a job file that may leave its protocol and the details of its trainer to the submitting node.
- * @param onNote receives a notice if a retired option was replaced
+ * Retired options stay as written, because their replacement depends on that node's schema of the dataset.
  * @throws AlthingError `job.invalid_file` with the file, line, column and key; `job.invalid`
  */
-export function parseOpenJob(text: string, file: string, onNote?: (note: string) => void): OpenJob {
+export function parseOpenJob(text: string, file: string): OpenJob {
 	const written: OpenJob = readSpecification(text, file, jobHeadSchema);
 	const technique = techniqueOf(written as unknown as Specification);
 	const trainer = namedTrainerSchema.safeParse(written.model);
@@ -112,12 +111,8 @@ export function parseOpenJob(text: string, file: string, onNote?: (note: string)
 		const schema = z.preprocess((value) => ({ ...(value as object), model }), technique.schema);
 		return { ...technique.validated(readSpecification(text, file, schema), file), model: trainer.data };
 	}
-	if (protocolOf(written) !== AUTOMATIC) {
-		const spec = technique.validated(readSpecification(text, file, technique.schema), file);
-		// Retired options are only checked here. The node replaces them, because it knows the dataset's schema.
-		inThisVersion(spec, file, onNote);
-		return { ...spec };
-	}
+	if (protocolOf(written) !== AUTOMATIC)
+		return { ...technique.validated(readSpecification(text, file, technique.schema), file) };
 	const read = underAny(protocolsOf(written), "job.invalid_file", (protocol) => {
 		const schema = z.preprocess((value) => ({ ...(value as object), protocol }), technique.schema);
 		return technique.validated(readSpecification(text, file, schema), file);

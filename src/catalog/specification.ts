@@ -68,7 +68,7 @@ export function checkSignedJob(value: unknown): Specification {
 }
 
 /** Replaces a valid job's retired options. @throws AlthingError `job.invalid` if one has no replacement */
-export function inThisVersion(
+function inThisVersion(
 	spec: Specification,
 	where: string,
 	onNote?: (note: string) => void,

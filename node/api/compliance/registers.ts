@@ -5,7 +5,7 @@ import type { FactsOf } from "../../../src/audit/entry.ts";
 import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
 import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
 import type { CallContext } from "../call.ts";
-import type { JobSummary } from "../jobs/jobs.ts";
+import type { JobDetail, JobSummary } from "../jobs/jobs.ts";
 
 export interface NewRequest extends Pick<FactsOf<"request.received">, "law" | "right"> {
 	/** Default: today. */
@@ -48,5 +48,5 @@ export interface RegisterService {
 	retrain(
 		retraining: Retraining,
 		context: CallContext,
-	): Promise<{ job: JobSummary; withOwnRecords: boolean }>;
+	): Promise<{ job: JobSummary & Pick<JobDetail, "notices">; withOwnRecords: boolean }>;
 }

@@ -86,6 +86,8 @@ export const jobPlan = z.object({
 	/** For a training job, the predicted model quality, or the reason that there is no forecast. */
 	forecast: forecast.optional(),
 	noForecast: z.string().optional(),
+	/** The job's retired options, and what replaces them. */
+	notices: z.array(z.string()).optional(),
 	/** The protocol that the job uses or would use. Absent if none supports it. */
 	protocol: z.string().optional(),
 	/** Whether the job file leaves the choice of protocol to the proposer. */

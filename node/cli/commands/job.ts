@@ -93,12 +93,12 @@ export function registerJob(program: Command, bind: Bind): void {
 			),
 		async ({ client, out }, [file = ""], { records, roundTrip, megabits, standIn, ceiling }) => {
 			const { readOpenJobFile } = await import("../jobs/jobFile.ts");
-			const spec = await readOpenJobFile(file, (note) => out.note(`warning: ${note}`));
+			const spec = await readOpenJobFile(file);
 			const given = { records, roundTripMs: roundTrip, megabitsPerSecond: megabits, standIn, ceiling };
 			const { jobPlanText } = await import("../jobs/jobPlanText.ts");
-			out.result(await (await client()).call("job.plan", { spec, ...given }), (plan) =>
-				jobPlanText(plan, out),
-			);
+			const plan = await (await client()).call("job.plan", { spec, ...given });
+			for (const notice of plan.notices ?? []) out.note(`warning: ${notice}`);
+			out.result(plan, () => jobPlanText(plan, out));
 		},
 	);
 

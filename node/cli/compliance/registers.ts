@@ -190,12 +190,12 @@ function registerErasure(compliance: Command, bind: Bind): void {
 				"starting model: a hash or random (default: the job's starting model or its replacement)",
 			),
 		async ({ client, out }, [job = ""], { start }) => {
-			out.result(
-				await (await client()).call("erasure.retrain", { job, start }),
-				({ job: { id }, withOwnRecords }) =>
-					withOwnRecords
-						? `Proposed, with the records that are registered now: \`althing job watch ${shortId(id)}\`.`
-						: `Proposed as job ${shortId(id)}. This organization no longer has such records. If enough other members remain, they train and hold the new model.`,
+			const retrained = await (await client()).call("erasure.retrain", { job, start });
+			for (const notice of retrained.job.notices ?? []) out.note(`warning: ${notice}`);
+			out.result(retrained, ({ job: { id }, withOwnRecords }) =>
+				withOwnRecords
+					? `Proposed, with the records that are registered now: \`althing job watch ${shortId(id)}\`.`
+					: `Proposed as job ${shortId(id)}. This organization no longer has such records. If enough other members remain, they train and hold the new model.`,
 			);
 		},
 	);

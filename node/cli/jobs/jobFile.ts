@@ -16,11 +16,8 @@ import { readInput } from "../common/inputFile.ts";
  * Reads a job for submission. It leaves `protocol: automatic` for the node to resolve.
  * @throws AlthingError as {@link readJobFile}
  */
-export async function readOpenJobFile(
-	path: string,
-	onNote?: (note: string) => void,
-): Promise<Record<string, unknown>> {
-	return { ...parseOpenJob(await readInput(path), path, onNote) };
+export async function readOpenJobFile(path: string): Promise<Record<string, unknown>> {
+	return { ...parseOpenJob(await readInput(path), path) };
 }
 
 /**

@@ -7,7 +7,7 @@ import type { History } from "../../../src/compliance/registers/history.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Erased, Retraining } from "../../api/compliance/registers.ts";
-import type { JobSummary } from "../../api/jobs/jobs.ts";
+import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 import type { Collection, Store } from "../../store/index.ts";
@@ -93,7 +93,7 @@ export class Erasures {
 		retraining: Retraining,
 		context: CallContext,
 		authorize?: (checked: CheckedRetraining) => Promise<void>,
-	): Promise<{ job: JobSummary; withOwnRecords: boolean }> {
+	): Promise<{ job: JobSummary & Pick<JobDetail, "notices">; withOwnRecords: boolean }> {
 		const { store, datasets, jobs } = this.#options;
 		const { id, spec } = await jobs.show({ job: retraining.job });
 		const history = await completedDescent(store);

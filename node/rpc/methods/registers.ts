@@ -6,7 +6,7 @@ import { digest } from "../../../src/audit/entryTypes/facts.ts";
 import { affectedJobSchema } from "../../../src/compliance/registers/erasure.ts";
 import { requestRecordSchema } from "../../../src/compliance/registers/requests.ts";
 import { shortName } from "../../api/common.ts";
-import { jobSummary } from "../../api/jobs/jobs.ts";
+import { jobDetail, jobSummary } from "../../api/jobs/jobs.ts";
 import { defineMethod } from "../registry.ts";
 
 const dataset = shortName;
@@ -117,7 +117,10 @@ export const registerMethods = [
 			job: z.string().min(4).max(128),
 			start: z.union([digest, z.literal("random")]).optional(),
 		}),
-		result: z.object({ job: jobSummary, withOwnRecords: z.boolean() }),
+		result: z.object({
+			job: jobSummary.extend({ notices: jobDetail.shape.notices }),
+			withOwnRecords: z.boolean(),
+		}),
 		errors: [
 			"job.not_found",
 			"compliance.not_affected",

@@ -235,7 +235,7 @@ describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, k
 	});
 
 	it.runIf(option.startsWith("compression"))(
-		"is replaced when it is checked or submitted, with a notice",
+		"is replaced when it is checked, planned or submitted, with a notice",
 		async () => {
 			const job = digitsJob({ privacy: { mechanism: "none" }, training: { algorithm: "fedavg", rounds: 3 } });
 			const spec = JSON.parse(JSON.stringify({ ...job, ...keys }));
@@ -246,6 +246,7 @@ describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, k
 			expect(await checkJobFile(JSON.stringify(spec), (read) => node.jobs.judge(read))).toMatchObject({
 				notices,
 			});
+			expect((await node.jobs.plan({ spec })).notices).toEqual(notices);
 			const submitted = await node.jobs.submit({ spec });
 			expect(submitted.notices).toEqual(notices);
 			expect((await node.jobs.show({ job: submitted.id })).spec).toMatchObject({

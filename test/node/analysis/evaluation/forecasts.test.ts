@@ -71,6 +71,7 @@ function forecasts(completed: JobDetail[] = [], run = performForecast): Forecast
 			training: async (request) => ({
 				spec: resolved(request.spec),
 				who: { participants: 3, corruption: 0, minimumSurvivors: 3 },
+				notices: [],
 			}),
 			completed: (isWanted) => completed.filter((job) => isWanted(job.spec as never)).map(({ id }) => id),
 			show: async ({ job }) => completed.find(({ id }) => id === job)!,

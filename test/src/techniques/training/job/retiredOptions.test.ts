@@ -144,12 +144,11 @@ describe("robustness.mode strict", () => {
 	});
 
 	it("reaches the node as written, because the replacement depends on the node's schema", () => {
-		const notes: string[] = [];
-		const open = parseOpenJob(JSON.stringify(job({ robustness: strict() })), "job.yaml", (note) =>
-			notes.push(note),
-		);
+		// The node's dataset has two classes. The built-in one of that name has ten, which this model does not fit.
+		const written = job({ robustness: strict(), model: { kind: "logistic_regression" } });
+		const open = parseOpenJob(JSON.stringify(written), "job.yaml");
 		expect(open.robustness).toEqual(strict());
-		expect(notes).toHaveLength(1);
+		expect(submitted(open, schema(700)).spec.robustness).toEqual(reputation);
 	});
 
 	it("discloses no item that it did not before", () => {
