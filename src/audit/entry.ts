@@ -1,10 +1,11 @@
 /**
- * An entry of the audit log, and its leaf: one line of JSON in UTF-8, without the line's end.
+ * An audit log entry and its Merkle leaf: one line of UTF-8 JSON, without the line ending.
  *
  *     {"index":7,"time":"2026-03-01T09:30:00.000Z","type":"data.removed","dataset":"adult","facts":{},"salt":"…"}
  *
- * A leaf is written once, and hashed, stored and exported as these very bytes (RFC 6962, 2.1). Nobody encodes it
- * again, so verifiers need not agree on how JSON writes a number. It always begins with `index`, `time` and `type`.
+ * A leaf is encoded once, and those exact bytes are hashed, stored and exported (RFC 6962, 2.1). It is never
+ * re-encoded, so verifiers need not agree on how JSON formats a number. It always begins with `index`, `time`
+ * and `type`.
  */
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
@@ -28,7 +29,7 @@ const subjectSchema = z.object({
 const stampSchema = z.object({
 	/** The zero-based position in the log and its tree. */
 	index: z.int().min(0),
-	/** By the node's wall clock, which may be set back: `index` alone gives the order. */
+	/** The node's wall-clock time. The clock may be set back, so only `index` defines the order. */
 	time: z.iso.datetime(),
 	/** Random, base64url. A proof shows the hashes of other entries, which could be guessed without it. */
 	salt: z.base64url().max(64),

@@ -14,7 +14,10 @@ export const EXACT_TEXT = "exact, no differential privacy";
 export type StatedItem = StatedDisclosure["items"][number];
 export type StatedDisclosure = z.infer<typeof statedDisclosureSchema>;
 
-/** What a statement reveals exactly. Empty without a statement, as in audit entries of earlier releases. */
+/**
+ * Returns the items that a statement reveals exactly. Audit entries of earlier releases have no statement,
+ * and so no items.
+ */
 export function exactStated(stated: StatedDisclosure | undefined): StatedItem[] {
 	return stated?.items.filter(({ protection }) => protection === "exact") ?? [];
 }

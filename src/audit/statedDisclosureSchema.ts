@@ -1,4 +1,4 @@
-/** The schema of a stated disclosure. It is apart from its texts, which the command line loads at every start. */
+/** The schema of a stated disclosure. It is separate from the texts, which the CLI loads at every start. */
 import { z } from "zod";
 
 const statedItemSchema = z.object({

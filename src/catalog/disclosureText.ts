@@ -1,4 +1,4 @@
-/** Puts a job's disclosure statement into words. */
+/** Renders a job's disclosure statement as text. */
 
 import { EXACT_TEXT, type StatedDisclosure, type StatedItem } from "../audit/statedDisclosure.ts";
 import type { Audience, DisclosedItem, Protection } from "../jobs/disclosure.ts";

@@ -1,4 +1,4 @@
-/** How many keys a job lets other organizations test against one organization's records. */
+/** Counts the keys that a job lets other organizations test against one organization's records. */
 import type { Specification } from "../jobs/specification.ts";
 import { traitsOf } from "./techniques.ts";
 

@@ -17,7 +17,7 @@ export function stateText(state: ControlState): string {
  */
 export interface Scope {
 	readonly job?: string | undefined;
-	/** A privacy account: a data set, or an account above data sets. */
+	/** A privacy account: a dataset, or a parent account of datasets. */
 	readonly account?: string | undefined;
 	/** A federation's id. */
 	readonly federation?: string | undefined;
@@ -53,7 +53,7 @@ export interface CheckResult {
 	/** Exactly what is tested. */
 	readonly text: string;
 	readonly outcome: "passed" | "failed" | "no_evidence";
-	/** What was found, in a sentence. May hold names that users chose. */
+	/** The finding, in one sentence. May contain user-chosen names. */
 	readonly finding: string;
 	/** The supporting entries, as a few ascending ranges. If there are many, the ranges also contain others. */
 	readonly entries: readonly EntryRange[];
@@ -76,7 +76,7 @@ export interface FiledAttestation {
 export interface AttestationResult {
 	readonly id: string;
 	readonly statement: string;
-	/** Who in the organization has to give it. */
+	/** The role in the organization that must give the attestation. */
 	readonly role: string;
 	readonly standing: "valid" | "missing" | "expired" | "withdrawn";
 	/** The latest, unless it is missing. */
@@ -96,7 +96,7 @@ export interface ControlResult {
 	readonly state: ControlState;
 	readonly checks: readonly CheckResult[];
 	readonly attestations: readonly AttestationResult[];
-	/** Who declared the control not applicable, and why. */
+	/** The author of the declaration that the control does not apply, and the reason. */
 	readonly exclusion?:
 		| { readonly entry: number; readonly by: string; readonly at: string; readonly reason: string }
 		| undefined;
@@ -113,14 +113,14 @@ export interface LawResult {
 	readonly controls: readonly ControlResult[];
 }
 
-/** What the organization says of itself. */
+/** The details that the organization declares about itself. */
 export interface OrganizationProfile {
 	readonly name: string;
 	/** ISO 3166-1 alpha-2. */
 	readonly country: string;
 	/** In the laws' words: `controller`, `covered_entity`, `business`, ... */
 	readonly roles: readonly string[];
-	/** Of the office that answers for privacy, not of a person. */
+	/** Contact details of the privacy office, not of an individual. */
 	readonly contact: string;
 }
 

@@ -67,7 +67,7 @@ const mail: [number, number][] = [
 	[0, 1000],
 ];
 
-/** By name, as in `althing testnet --data NAME`. */
+/** The public datasets by name, as in `althing testnet --data NAME`. */
 export const catalog: ReadonlyMap<string, CatalogEntry> = new Map(
 	[
 		entry(["digits-8x8.csv.gz"], 1797, {

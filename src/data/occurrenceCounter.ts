@@ -1,4 +1,4 @@
-/** Counts how often each 96-bit hash has occurred, in an open-addressing table of 16 bytes a slot. */
+/** Counts how often each 96-bit hash has occurred, in an open-addressing table of 16 bytes per slot. */
 
 const SLOT_WORDS = 4;
 const COUNT = 3;

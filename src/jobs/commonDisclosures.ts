@@ -57,7 +57,7 @@ export function aggregated(id: string, what: string, privacy: StatedPrivacy): Di
 	return { id, what, to: PARTICIPANTS, protection: protectionOf(privacy), assumes };
 }
 
-/** A party to a PSI cannot tell a crash from a deliberate restart with other keys. */
+/** A party to a PSI cannot distinguish a crash from a deliberate restart with other keys. */
 export const NO_RESTART = `no restart: a party that restarts is answered again, up to ${MAX_EXCHANGES} times in all, and each answer counts in the key quota`;
 /** The gain of a party that deviates from multi-party PSI. */
 export const NO_MODIFIED_TABLE =
@@ -73,9 +73,9 @@ const SUBMITTER_OR_OTHER: Audience = {
 };
 
 /**
- * What the multi-party PSI that aligns records reveals (protocols/psi/many). The submitter is its hub: it computes the
- * intersection before it compares the size with the job's minimum.
- * @param hub who that is, where the job says more than the default
+ * Lists the disclosures of the multi-party PSI that aligns records (protocols/psi/many). The submitter is its
+ * hub, and computes the intersection before comparing its size with the job's minimum.
+ * @param hub the hub's audience, if the job is more specific than the default
  */
 export function alignmentItems(
 	{ fewest, maximumRecords }: Alignment,
@@ -127,7 +127,10 @@ export const OWN_ALIGNMENT = "The multi-party PSI is our own composition and has
 /** Why a job with `aggregation.cohortSize` is experimental. */
 export const OWN_COHORTS = "Aggregation over cohorts is our own protocol and has had no independent review.";
 
-/** What a sum covers, for use after a noun: with cohorts, each cohort's sum is revealed too. */
+/**
+ * Returns a phrase, to follow a noun, that says what a sum covers. With cohorts, each cohort's sum is
+ * revealed too.
+ */
 export function summedOver({ cohortSize }: { readonly cohortSize?: number | undefined }): string {
 	return `summed over ${cohortSize === undefined ? "the participants" : "each cohort of participants"}`;
 }

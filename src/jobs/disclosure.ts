@@ -4,7 +4,7 @@
  * noised and charged, or named here.
  */
 
-/** Who learns a disclosed item. */
+/** The recipients of a disclosed item. */
 export type Audience =
 	| { readonly kind: "participants" | "members" | "submitter" | "coordinator" }
 	/** Particular organizations, by peer id. */
@@ -12,11 +12,13 @@ export type Audience =
 	/** A role in the protocol that the job file does not bind to a peer, such as "the label holder". */
 	| { readonly kind: "role"; readonly role: string };
 
-/** What limits the information in a disclosed item. */
+/** The protection that limits the information in a disclosed item. */
 export type Protection =
 	| {
 			readonly kind: "differential_privacy";
-			/** Of the whole job: all its differentially private items together satisfy (epsilon, delta). */
+			/**
+			 * The budget of the whole job: its differentially private items jointly satisfy (epsilon, delta)-DP.
+			 */
 			readonly epsilon: number;
 			readonly delta: number;
 			/** `aligned_record`: one organization's values of a record that all participants know it to hold. */

@@ -6,8 +6,8 @@ import type { LocalUpdate } from "../learning/localTraining.ts";
 import type { Evaluation } from "../learning/trainer.ts";
 
 /**
- * What a job needs from a pass over the records. The value is opaque here. A technique that streams extends
- * {@link OpaquePasses} and exports a type guard from its own folder.
+ * A job's requirements for a pass over the records. The value is opaque here. A technique that streams
+ * extends {@link OpaquePasses} and exports a type guard from its own folder.
  */
 export type Passes = OpaquePasses | NoPasses;
 
@@ -32,7 +32,7 @@ export type StreamedPart =
 	| { readonly kind: "round"; readonly round: StreamedRound }
 	| { readonly kind: "sums"; readonly sums: Float64Array };
 
-/** What a pass collected or computed for one training round. */
+/** The result of a pass for one training round. */
 export interface StreamedRound {
 	/** The size of the local training set. */
 	readonly trainingRows: number;

@@ -1,3 +1,4 @@
+/** The interfaces of jobs whose rounds each aggregate one vector from every participant. */
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import type { ChargeView } from "../privacy/budget/charges.ts";
 import type { CorrelationHistory } from "../privacy/correlatedNoise/encoder.ts";

@@ -104,7 +104,7 @@ export interface Technique<
 export interface Protocols<Resolved> {
 	/** The values of `protocol` in job files. */
 	readonly names: readonly string[];
-	/** Other accepted values of `protocol`, each with the name that it stands for. */
+	/** Other accepted values of `protocol`, each mapped to its canonical name. */
 	readonly aliases?: ReadonlyMap<unknown, string>;
 	/** The default of `protocol`: one of the names, or `automatic` (src/catalog/protocolChoice.ts). */
 	readonly whenAbsent: string;

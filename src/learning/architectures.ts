@@ -1,4 +1,4 @@
-/** Networks beyond dense ones, ready made: for images, sequences and texts. */
+/** Predefined architectures for images, sequences and text. */
 import type { ActivationFunction, Layer, LayerOf } from "./layers.ts";
 import { type Model, parseModel, type Task } from "./model.ts";
 

@@ -8,7 +8,7 @@ import { type Model, parameterLayout } from "./model.ts";
  * - `flat`: g min(1, C / |g|) (Abadi et al. 2016, arXiv:1607.00133);
  * - `automatic`: g C / (|g| + 0.01), always scaled, so that C only scales the noise along (Bu et al.
  *   2022, arXiv:2206.07136);
- * - `perLayer`: each layer's part of g clipped by itself to its own norm (McMahan et al. 2018,
+ * - `perLayer`: each layer's part of g clipped separately to its own norm (McMahan et al. 2018,
  *   arXiv:1710.06963); `norms` has one for each layer with parameters, in order, a residual block
  *   counting as one layer.
  *

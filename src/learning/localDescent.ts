@@ -18,7 +18,7 @@ export interface DescentRule {
 	readonly proximal?: { readonly weight: number; readonly anchor: Float32Array };
 	/** Added to every gradient: c - c_i of SCAFFOLD (Karimireddy et al. 2020, arXiv:1910.06378). */
 	readonly correction?: Float64Array;
-	/** 1 where a parameter moves, 0 where it stays as it is; all move by default. */
+	/** 1 for a trainable parameter, 0 for a frozen one. By default, all are trainable. */
 	readonly moving?: Uint8Array;
 }
 

@@ -46,7 +46,7 @@ export function isCorrect(task: Task, logits: Float32Array, label: number): bool
 			return Number.isFinite(logits[0]) && (logits[0]! > 0 ? 1 : 0) === label;
 		case "multiclass": {
 			const own = logits[label]!;
-			// Of equal logits the first wins; a NaN anywhere is wrong.
+			// Ties go to the first logit. Any NaN counts as a wrong answer.
 			for (let i = 0; i < logits.length; i++) {
 				if (!(i < label ? logits[i]! < own : logits[i]! <= own)) return false;
 			}

@@ -122,7 +122,7 @@ export interface BackendDescription {
 	readonly backend: BackendName;
 	readonly runtime: string;
 	readonly available: boolean;
-	/** What is missing, if anything. */
+	/** Names the missing dependency or feature, if any. */
 	readonly note?: string;
 }
 

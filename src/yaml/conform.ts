@@ -52,7 +52,7 @@ class SchemaWalk {
 		}
 	}
 
-	/** What a merge key brings is read as part of the mapping that has the key. */
+	/** Reads the entries of a merge key as part of the mapping that contains it. */
 	#merged(node: unknown, forms: readonly Form[]): void {
 		if (isNode(node) && node.anchor !== undefined) this.#anchors.set(node.anchor, node);
 		if (isMap(node)) this.#mapping(node, forms);

@@ -1,5 +1,5 @@
 /**
- * The candidate a person most likely meant by `text`: within a third of its length in
+ * Finds the candidate a user most likely meant by `text`: within a third of its length in
  * edits (at least two), case ignored; undefined when none is that close.
  */
 export function nearest(text: string, candidates: readonly string[]): string | undefined {

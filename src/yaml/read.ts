@@ -1,8 +1,8 @@
 /**
- * The reader of every YAML file that people write: jobs, schemas and `node.yaml`. For users: docs/reference/data-formats.md.
+ * Reads every user-written YAML file: jobs, schemas and `node.yaml`. See docs/reference/data-formats.md.
  *
- * A file that is valid as it stands is read as it stands. Otherwise its typing is repaired, and the file is accepted
- * only if all repairs that make it valid agree on its meaning.
+ * A valid file is read unchanged. Otherwise its typing is repaired, and the file is accepted only if all
+ * repairs that make it valid agree on its meaning.
  */
 
 import { isDeepStrictEqual } from "node:util";

@@ -5,7 +5,7 @@
 import { dot } from "../../techniques/training/robustness/vectors.ts";
 
 export interface Term {
-	/** By factor; all 0 for the constant. */
+	/** The degree in each factor; all 0 for the constant term. */
 	readonly degrees: readonly number[];
 	/** Its value at each point. */
 	readonly column: Float64Array;

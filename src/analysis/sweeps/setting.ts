@@ -41,7 +41,8 @@ function learningRateKey({ algorithm }: { readonly algorithm: string }) {
 }
 
 /**
- * The job at a setting, checked as a submitted one is. What the setting leaves out stays as it is written.
+ * Returns the job with a setting applied, validated like a submitted job. Keys that the setting omits keep
+ * their values.
  * @throws AlthingError `job.invalid`, `analysis.unsupported`
  */
 export function jobAt(job: SimulatedJob, setting: Setting): SimulatedJob {

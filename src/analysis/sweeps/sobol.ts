@@ -13,7 +13,7 @@ export interface Share {
 }
 
 export interface SobolIndices {
-	/** By factor: its effect alone, and with all its interactions. */
+	/** Each factor's first-order index, and its total index, which includes interactions. */
 	readonly factors: readonly { readonly firstOrder: Share; readonly total: Share }[];
 	/** The noise, and whatever the polynomials miss. */
 	readonly unexplained: Share;

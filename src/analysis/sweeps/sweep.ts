@@ -77,7 +77,7 @@ export interface Estimate {
 	/** With both epsilon and the noise multiplier. */
 	readonly setting: Setting;
 	readonly score: OverSeeds;
-	/** By seed. */
+	/** One score per seed. */
 	readonly scores: readonly number[];
 	readonly measures: { readonly [M in Measure]?: OverSeeds };
 	readonly divergedTrials: number;

@@ -19,7 +19,7 @@ const NEWLINE = 0x0a;
 
 export interface Verified extends EntryRange {
 	readonly origin: string;
-	/** Of the checkpoint. */
+	/** The checkpoint's tree size. */
 	readonly size: number;
 	/** Base64. */
 	readonly root: string;
@@ -27,7 +27,7 @@ export interface Verified extends EntryRange {
 	readonly witnesses: number;
 	/** To keep, as a known checkpoint for the next audit. */
 	readonly checkpoint: string;
-	/** Of a proof: the entry that it proves. */
+	/** The entry that a proof covers. */
 	readonly entry?: string;
 }
 
@@ -78,7 +78,7 @@ class BundleCheck {
 	readonly #checkpoint: OpenedCheckpoint;
 	readonly #known: readonly Checkpoint[];
 	readonly #tree: Frontier;
-	/** By the size of each known checkpoint: the root that the entries had there, if they pass it. */
+	/** Maps each known checkpoint's size to the root computed at that size, once the entries reach it. */
 	readonly #roots: Map<number, Uint8Array | undefined>;
 	#unfinishedLine: Buffer = Buffer.alloc(0);
 

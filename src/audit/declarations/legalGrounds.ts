@@ -24,7 +24,10 @@ export const SPECIAL_CONDITIONS = {
 	research: "j",
 } as const;
 
-/** What permits a disclosure under 45 CFR, and the paragraph that exempts it from the accounting, if one does. */
+/**
+ * The legal bases for a disclosure under 45 CFR, each with the paragraph, if any, that exempts it from the
+ * accounting.
+ */
 export const HIPAA_PERMISSIONS = {
 	authorization: { section: "164.508", exemption: "164.528(a)(1)(iv)" },
 	research_waiver: { section: "164.512(i)", exemption: undefined },

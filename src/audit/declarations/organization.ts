@@ -40,6 +40,6 @@ export const agreementSchema = documentSchema.extend({
 	country,
 	validFrom: z.iso.datetime(),
 	expiresAt: z.iso.datetime(),
-	/** What permits transfers to it under chapter V of the GDPR. */
+	/** The legal basis for transfers to this organization under Chapter V of the GDPR. */
 	transferInstrument: text.optional(),
 });

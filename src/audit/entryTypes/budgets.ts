@@ -16,7 +16,7 @@ export const budgetEntries = {
 			event: privacyEventSchema,
 			extraDelta: z.number(),
 			dealing: label.optional(),
-			/** Of the account, with this charge. */
+			/** The account's epsilon, including this charge. */
 			epsilonAfter: z.number().optional(),
 			epsilonLimit: z.number().optional(),
 		})

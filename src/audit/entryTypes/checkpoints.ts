@@ -19,7 +19,7 @@ export const checkpointEntries = {
 			note,
 			/** Peer ids of the members that cosigned. */
 			witnesses: z.array(label),
-			/** How many had to; 0 for a node by itself. */
+			/** The number of cosignatures required; 0 for a standalone node. */
 			required: count,
 		})
 		.describe("A checkpoint of this log was signed, and cosigned by a quorum of other members."),

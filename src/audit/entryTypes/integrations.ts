@@ -9,7 +9,7 @@ export const integrationEntries = {
 			integration: label,
 			/** Scheme, host and port. A path may hold a secret. */
 			destination: label,
-			/** What it is, in the integration's words: `metrics`, `model`, `alert`. */
+			/** The kind of content, in the integration's terms: `metrics`, `model`, `alert`. */
 			content: label,
 			/** Which one: a run, a file, a notification. */
 			reference: label.optional(),
@@ -21,7 +21,7 @@ export const integrationEntries = {
 		.object({
 			route: label,
 			destination: label,
-			/** Of the failure; absent where it was delivered. */
+			/** The error code; absent if delivery succeeded. */
 			code: label.optional(),
 		})
 		.describe("A test was sent over an alert route."),

@@ -5,9 +5,9 @@ import { count } from "./facts.ts";
 export const psiEntries = {
 	"job.keys_queried": z
 		.object({
-			/** Of the whole job so far, padding included. */
+			/** The job's total so far, including padding. */
 			keys: count,
-			/** Of the dataset's account within 365 days, this job included. */
+			/** The total for the dataset's account within 365 days, including this job. */
 			keysThisYear: count,
 		})
 		.describe("Other organizations tested this many keys against the dataset."),

@@ -11,7 +11,7 @@ const NO_QUORUM = "none";
 
 export interface Policy {
 	readonly logs: readonly VerifierKey[];
-	/** By the names that the policy gives them. */
+	/** The witnesses' keys, by their names in the policy. */
 	readonly witnesses: ReadonlyMap<string, VerifierKey>;
 	/** In the order of their definitions, which name earlier ones only. */
 	readonly groups: ReadonlyMap<string, { readonly threshold: number; readonly members: readonly string[] }>;

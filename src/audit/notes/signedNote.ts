@@ -21,7 +21,10 @@ const KEY_NAME = /^[^\p{White_Space}+]+$/u;
 export interface VerifierKey {
 	readonly role: keyof typeof SIGNATURE_TYPES;
 	readonly name: string;
-	/** Eight hexadecimal digits. With the name it tells which key a signature claims to be of, and proves nothing. */
+	/**
+	 * Eight hexadecimal digits. Together with the name, it identifies the key that a signature claims. It
+	 * proves nothing.
+	 */
 	readonly id: string;
 	readonly publicKey: Uint8Array;
 }

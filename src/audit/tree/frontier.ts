@@ -12,7 +12,7 @@ export interface TreeHead {
 	readonly root: Uint8Array;
 }
 
-/** A frontier as it is stored. */
+/** The stored form of a frontier. */
 export type FrontierState = {
 	readonly size: number;
 	/** Roots of the complete subtrees, left to right: one for each bit that is set in `size`. */
@@ -41,8 +41,8 @@ export class Frontier {
 	}
 
 	/**
-	 * Adds a leaf by its hash (crypto/primitives/merkle.ts `leafHash`); one more hash on average.
-	 * @param onSubtree is told of the leaf (height 0) and of each subtree that it completes
+	 * Appends a leaf, given its hash (crypto/primitives/merkle.ts `leafHash`). Costs one more hash on average.
+	 * @param onSubtree called for the leaf (height 0) and for each subtree that it completes
 	 */
 	append(hashOfLeaf: Uint8Array, onSubtree?: (height: number, hash: Uint8Array) => void): void {
 		let hash = hashOfLeaf;

@@ -24,7 +24,7 @@ const controlSchema = z.strictObject({
 	/** Provisions by instrument. */
 	references: z.record(z.string(), z.array(z.string())),
 	requirement: z.string(),
-	/** Only a control with a condition can be declared not applicable by itself. */
+	/** Only a control with a condition can be individually declared not applicable. */
 	appliesWhen: z.string().optional(),
 	notes: z.string().optional(),
 	checks: z.array(z.enum(Object.keys(CHECKS) as CheckId[])).min(1),

@@ -23,7 +23,7 @@ export interface Examined extends Subjects {
 export interface Check {
 	/** `cfg.*` configuration, `log.*` entries, `meas.*` measurements, `inv.*` inventories. */
 	readonly evidence: `${"cfg" | "log" | "meas" | "inv"}.${string}`;
-	/** What `cases` tests, and no more. */
+	/** States exactly what `cases` tests. */
 	readonly text: string;
 	/** The finding where there is no case. */
 	readonly none: string;

@@ -45,7 +45,7 @@ function removalOf(added: Entry<"data.added">, log: Evidence): Entry | undefined
 	return log.all("data.removed", added.dataset).find(({ index }) => index > added.index);
 }
 
-/** Of this registration, not of an earlier one under its name. */
+/** Returns the observation of this registration, ignoring earlier datasets of the same name. */
 function observationOf(added: Entry<"data.added">, log: Evidence): Entry<"observed.dataset"> | undefined {
 	const observed = log.latest("observed.dataset", added.dataset);
 	return observed !== undefined && observed.index > added.index ? observed : undefined;

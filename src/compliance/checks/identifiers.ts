@@ -11,7 +11,7 @@ const DIRECT = [
 	/\b(ssn|social security|mrn|iban|passport|vin|imei|licen[cs]e plate|fingerprint|voiceprint|photo)\b/,
 	/\b(patient|person|customer|member|beneficiary|record|account|card|insurance|tax|national|nhs|licen[cs]e|certificate|device|serial) ?(id|no|nr|number)\b/,
 ];
-/** What 164.514(b)(2)(i)(B) and (C) forbid beyond these. */
+/** Further locations and dates that 164.514(b)(2)(i)(B) and (C) forbid. */
 const PLACE_OR_DAY =
 	/\b(zip(?! 3\b)|zipcode|post(al)? ?code|city|town|county|precinct|latitude|longitude|dob|birthday|birthdate|date)\b/;
 /** Safe harbor allows one category of 90 and older, which a bound of 90 makes. */

@@ -12,7 +12,7 @@ const CLOCK_OFFSET_MINUTES = 2;
 const KEY_VALID_DAYS = 366;
 const AUTOMATIC_APPROVALS = ["autoApproveJobs", "autoApproveMembers", "autoApproveOpenings"] as const;
 
-/** What is read of node.yaml, as `node.started` has it. */
+/** The parts of node.yaml that these checks read, as recorded in `node.started`. */
 const configurationSchema = z.object({
 	policy: z.object({
 		maximumEpsilon: z.number(),

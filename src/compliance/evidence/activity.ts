@@ -30,7 +30,7 @@ export class Activity {
 	readonly uses: Entry<"data.used">[] = [];
 	/** Its first and last work on records in the period. */
 	worked: { readonly first: Entry; readonly last: Entry } | undefined;
-	/** Of the period. */
+	/** The tallies of the reporting period. */
 	readonly tallies: Partial<Record<RoundRule, Tally>> = {};
 	/** The first entry of the period about messages to each peer. */
 	readonly recipients = new Map<string, Entry>();

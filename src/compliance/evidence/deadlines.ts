@@ -6,7 +6,10 @@ export function afterDayMs(day: string): number {
 	return Date.parse(day) + DAY_MS;
 }
 
-/** The next expiry of an attestation, a request's time or a retention after the log's end; Infinity if there is none. */
+/**
+ * Returns the next expiry of an attestation, request deadline or retention period after the log's end, or
+ * Infinity.
+ */
 export function nextDeadlineMs(log: Evidence): number {
 	const lastDays = [
 		...[...log.all("request.received"), ...log.all("request.extended")].map(({ facts }) => facts.dueOn),

@@ -55,13 +55,13 @@ const keptTypes: ReadonlySet<EntryType> = new Set(KEPT);
 export class Evidence {
 	readonly #fromMs: number;
 	readonly #toMs: number;
-	/** By type, and by type and data set. */
+	/** Entries indexed by type, and by type and dataset. */
 	readonly #kept = new Map<string, Entry[]>();
 	#last: Entry | undefined;
 	#failedVerification: string | undefined;
 	#contradiction: string | undefined;
 	readonly activities = new Map<string, Activity>();
-	/** By token id. */
+	/** The latest call of each token, by token id. */
 	readonly lastCalls = new Map<string, Entry>();
 	/** Requests without a valid token, by hour of the period. */
 	readonly failedCalls = new Map<string, { calls: number; range: [number, number] }>();

@@ -14,7 +14,7 @@ export interface Subjects {
 	 * registered.
 	 */
 	readonly datasets: readonly string[];
-	/** Whether something that names this job and data set is in scope. */
+	/** Whether an item that names this job and dataset is in scope. */
 	includes(job: string | undefined, dataset: string | undefined): boolean;
 }
 
@@ -39,7 +39,9 @@ export function subjectsOf(log: Evidence, { job, account, federation }: Scope): 
 	return { activities, datasets: [...datasets].sort(), includes };
 }
 
-/** An account, those below it at the period's end, and the data sets that spend one of them. */
+/**
+ * Returns an account, its descendants at the end of the period, and the datasets that spend from any of them.
+ */
 function withAllBelow(log: Evidence, account: string): ReadonlySet<string> {
 	const parents = new Map<string, string>();
 	for (const { dataset, facts } of log.all("budget.changed")) {

@@ -9,7 +9,7 @@ interface TimeLimit {
 	readonly provision: string;
 	readonly unit: "months" | "days" | "business days";
 	readonly count: number;
-	/** From receipt, after the one extension; absent where there is none. */
+	/** The limit from receipt, including the one permitted extension; absent if no extension is allowed. */
 	readonly extended?: number;
 }
 

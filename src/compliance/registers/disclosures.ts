@@ -50,7 +50,7 @@ export function disclosures(history: History, jobs: readonly JobRecord[]): Discl
 			const { job, name, dataset, firstAt, lastAt, releases, recipients, safeguards, entries } = record;
 			const atUse = statementAtUse(history, record);
 			const statement = { ...history.datasets.get(dataset ?? "")?.statements.at(-1)?.facts, ...atUse };
-			// What is stated afterwards takes no disclosure out of the accounting.
+			// A later declaration cannot remove a disclosure from the accounting.
 			const permission = atUse.hipaaPermission && HIPAA_PERMISSIONS[atUse.hipaaPermission];
 			return {
 				job,

@@ -11,7 +11,10 @@ export const affectedJobSchema = z.object({
 	job: z.string(),
 	name: z.string(),
 	state: z.string(),
-	/** It read the records; it started from a model that contains them; or from one of which the log cannot tell. */
+	/**
+	 * Whether the job read the records, started from a model that contains them, or started from a model of
+	 * unknown origin.
+	 */
 	how: z.enum(["read", "inherited", "unknown_start"]),
 	/** The affected job whose model it started from. */
 	through: z.string().nullable(),
@@ -31,7 +34,7 @@ export interface ErasureRecord {
 	readonly dataset: string;
 	readonly orderedAt: string;
 	readonly by: string | null;
-	/** Of the request that it answers. */
+	/** The reference of the request that this erasure fulfills. */
 	readonly reference: string | null;
 	readonly jobs: readonly AffectedJob[];
 	readonly entries: readonly EntryRange[];

@@ -25,7 +25,7 @@ export interface JobHistory {
 	firstUse?: Entry;
 	/** All that ever took part: organizations by peer id. */
 	readonly participants: Map<string, string>;
-	/** Hash of the model that it goes on from. */
+	/** The hash of the job's starting model. */
 	start?: string;
 	model?: Entry<"model.recorded">;
 	/** The latest job that repeats it after an erasure. */
@@ -47,7 +47,7 @@ export interface RequestHistory {
 
 export const REQUEST_TYPES = ["request.received", "request.extended", "request.closed"] as const;
 
-/** Enough to tell which model contains which data set. */
+/** The entry types needed to trace which models contain which datasets. */
 export const DESCENT_TYPES = [
 	"data.added",
 	"data.used",
@@ -64,7 +64,7 @@ export const DESCENT_TYPES = [
 	"erasure.retraining",
 ] as const;
 
-/** What a job does, as opposed to what is noted about it afterwards. */
+/** The entry types that record a job's activity, as opposed to later annotations. */
 const ACTIVE_TYPES: readonly EntryType[] = [
 	"job.proposed",
 	"job.accepted",
@@ -84,7 +84,7 @@ export class History {
 	readonly erasures: Entry<"erasure.ordered">[] = [];
 	/** Jobs by the hash of a model that they had after any round. Without noise, several may have the same. */
 	readonly makers = new Map<string, Set<string>>();
-	/** By account. */
+	/** The latest charge of each account. */
 	readonly lastCharges = new Map<string, Entry<"budget.charged">>();
 	readonly #parents = new Map<string, string>();
 	began: Entry<"log.began"> | undefined;
@@ -135,7 +135,7 @@ export class History {
 		);
 	}
 
-	/** Whether a data set is at or below the scope's account. */
+	/** Whether a dataset is at or below the scope's account. */
 	isInAccount(dataset: string | undefined): boolean {
 		const { account } = this.scope;
 		if (account === undefined || dataset === undefined) return account === undefined;

@@ -13,9 +13,9 @@ import { counted, epsilonText, listText, statedText, words } from "./wording.ts"
 interface ImpactItem {
 	readonly provision: string;
 	readonly question: string;
-	/** What the log says to it. */
+	/** The finding from the audit log. */
 	readonly finding: string | null;
-	/** What a person has to add. */
+	/** The part that a person must complete. */
 	readonly open: string | null;
 }
 

@@ -10,7 +10,7 @@ export interface JobRecord {
 	readonly name: string;
 	readonly technique: string | null;
 	readonly dataset: string | null;
-	/** An organization; of a question or a tuning, the access token. */
+	/** The organization or, for a query or tuning run, the access token. */
 	readonly proposedBy: string | null;
 	/** `policy`, or the access token of a person. */
 	readonly decidedBy: string | null;

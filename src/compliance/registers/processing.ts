@@ -33,7 +33,7 @@ export interface ProcessingRecord {
 	readonly recipients: readonly string[];
 	/** In how many of the jobs. */
 	readonly safeguards: readonly { readonly safeguard: Safeguard; readonly jobs: number }[];
-	/** Of its account, at the last charge. */
+	/** The state of the dataset's account at its latest charge. */
 	readonly budget: { readonly epsilonSpent: number; readonly epsilonLimit: number } | null;
 	readonly entries: readonly EntryRange[];
 }
@@ -70,7 +70,7 @@ export function statementAtUse(history: History, { job, dataset }: JobRecord): S
 	return history.datasets.get(dataset ?? "")?.statements.findLast(({ index }) => index < usedAt)?.facts ?? {};
 }
 
-/** Those that read records here, by data set. */
+/** Groups the jobs that read local records by dataset. */
 export function readersOf(jobs: readonly JobRecord[]): Map<string | null, JobRecord[]> {
 	return Map.groupBy(
 		jobs.filter(({ usedRecords }) => usedRecords),

@@ -27,8 +27,9 @@ export interface RequestRecord extends z.infer<typeof requestRecordSchema> {
 }
 
 /**
- * Those that were open at any time of the period, the earliest deadline first. One that names no data set may concern any.
- * @param asOf ISO time by which they are overdue
+ * Returns the requests that were open at any time in the period, earliest deadline first. A request that
+ * names no dataset may concern any of them.
+ * @param asOf the ISO time against which deadlines are judged
  */
 export function requestRecords(history: History, asOf: string): RequestRecord[] {
 	const { job, account, federation } = history.scope;

@@ -72,7 +72,7 @@ export function descentText({ how, through }: Pick<AffectedJob, "how" | "through
 	return [...(how === "read" ? ["read the records"] : []), ...start].join(", and ");
 }
 
-/** Who did something, by the name of the access token. */
+/** Names an actor by its access token. */
 export function actorText(token: string | null): string {
 	return token === null ? "the node" : `access token "${token}"`;
 }

@@ -138,7 +138,10 @@ const TABLES: Readonly<Record<CsvTable, (report: Report) => Value[][]>> = {
 		),
 };
 
-/** The last column has the report's identifier, in the first row. A byte order mark tells spreadsheets that it is UTF-8. */
+/**
+ * Renders one table. An extra last column holds the report's identifier in the first row. A byte order mark
+ * lets spreadsheets detect UTF-8.
+ */
 export function csvOf(report: Report, table: CsvTable): string {
 	const last = ["report", report.identifier];
 	const lines = TABLES[table](report).map((row, i) => `${csvLine([...row, last[i]].map(textOf))}\r\n`);

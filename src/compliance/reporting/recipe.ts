@@ -30,7 +30,7 @@ const recipeSchema = z.strictObject({
 		.partial(),
 	format: z.enum(REPORT_FORMATS),
 	table: z.enum(CSV_TABLES).optional(),
-	/** The log's first so many entries, and the RFC 6962 root over them. */
+	/** The number of log entries covered, and their RFC 6962 root. */
 	logSize: z.int().min(1),
 	root: digest,
 });
@@ -48,7 +48,7 @@ export function canonicalRecipe(recipe: Recipe): Recipe {
 	return recipeSchema.parse({ ...recipe, laws: LAWS.filter((law) => recipe.laws.includes(law)) });
 }
 
-/** Of characters that no format escapes. */
+/** Encodes a recipe using only characters that no format escapes. */
 export function identifierOf(recipe: Recipe): string {
 	return PREFIX + Buffer.from(JSON.stringify(recipe)).toString("base64url");
 }

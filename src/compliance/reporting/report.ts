@@ -22,7 +22,7 @@ export interface Report {
 	readonly registers: Registers;
 }
 
-/** Of terms that neither OSCAL nor DPV has. */
+/** The namespace for terms that neither OSCAL nor DPV defines. */
 export const NAMESPACE = "urn:althing:terms:";
 
 const NOTICE =

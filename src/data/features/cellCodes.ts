@@ -12,7 +12,7 @@ import { normalText } from "./text.ts";
 /** Parses a cell. Returns NaN for a missing value, and infinity for text that is invalid in its column. */
 export type CellCode = (text: string) => number;
 
-/** A column as it is read. `otherCode`, of a class label: the code of every non-empty text outside its list. */
+/** A column to read. For a class label, `otherCode` is the code of every non-empty text outside its list. */
 export type ReadColumn = FeatureColumn & { readonly otherCode?: number };
 
 /** Reads a normalized text; undefined for one that is no value of its column. */

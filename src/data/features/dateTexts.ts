@@ -79,7 +79,7 @@ function inOrder(
 function checked(year: string, month: string, day: string): DateParts | undefined {
 	if ((year.length !== 2 && year.length !== 4) || day.length > 2) return undefined;
 	const parts = { year: Number(year), hasCentury: year.length === 4, month: Number(month), day: Number(day) };
-	// Of the years that end in the same two digits, this one has 29 February if any does.
+	// Among years with the same last two digits, this one is a leap year if any is.
 	return dayNumber(parts.hasCentury ? parts.year : 2000 + parts.year, parts) === undefined
 		? undefined
 		: parts;

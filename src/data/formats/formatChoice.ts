@@ -71,7 +71,7 @@ export function chooseFormat(
 	return { kind: "chosen", format: shown, basis };
 }
 
-/** The first format without objections whose rivals all have at least `needed`; -1 where there is none. */
+/** Returns the first format without objections whose rivals each have at least `needed`, or -1. */
 function unrivalled(evidence: FormatEvidence, counts: readonly number[], needed: number): number {
 	return counts.findIndex(
 		(count, format) =>

@@ -53,7 +53,10 @@ export function matchesNobody(key: string): boolean {
 	return typeof readField(key, AS_WRITTEN, true) !== "string";
 }
 
-/** Normalizes each part separately. Parts may be empty, as a middle name is, but one part alone identifies nobody. */
+/**
+ * Normalizes each part separately. Parts such as a middle name may be empty, but a single part does not
+ * identify a person.
+ */
 function readJoined(text: string, field: KeyField): Reading {
 	// The cells of several key columns may contain joiners, which are then part of the cell.
 	const parts = text

@@ -17,7 +17,7 @@ export const MAX_PASSES = 64;
 const MAX_AUTO_FIELDS = 12;
 
 const NAMES = ["given_name", "family_name", "street", "city", "text"];
-/** What a pass can take of a normalized field, written as `field.part`. */
+/** The parts of a normalized field that a pass can use, written as `field.part`. */
 const PARTS: ReadonlyMap<string, { readonly kinds: readonly string[]; of(value: string): string }> = new Map([
 	["sound", { kinds: NAMES, of: (value: string) => soundOf(value) }],
 	["initial", { kinds: NAMES, of: ([first = ""]: string) => first }],
@@ -38,7 +38,7 @@ interface Problem {
 	readonly message: string;
 }
 
-/** What is wrong with a job's passes; nothing for a job without passes. */
+/** Lists the problems with a job's passes, if it has any. */
 export function passProblems({ fields, passes }: MatchRules): Problem[] {
 	if (passes === undefined) return [];
 	const names = fieldNames(fields);

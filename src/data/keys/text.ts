@@ -65,8 +65,8 @@ const NEGATIVE_EXPONENT = /^-?\d+(?:[.,]\d+)?e-\d+$/;
 const STANDARD_GROUPS = new Set(["4,2,2", "3,2,4", "3,3,4", "4,4,4", "4,4,4,4"]);
 
 /**
- * The default normalization. It ignores case, accents and layout, but keeps every boundary that can tell two identifiers
- * apart: `1-23` from `12-3`, `1.5` from `15`, `-5` from `5`.
+ * The default normalization. It ignores case, accents and layout, but keeps every boundary that can
+ * distinguish two identifiers: `1-23` from `12-3`, `1.5` from `15`, `-5` from `5`.
  */
 export function normalIdentifier(text: string): string {
 	if (ALPHANUMERIC.test(text)) return text.toLowerCase();

@@ -1,5 +1,5 @@
 /**
- * The most records that one organization may bring to a job or a query. Sums and circuits are sized for this cap. It is
+ * The maximum number of records one organization may use in a job or a query. Sums and circuits are sized for this cap. It is
  * either stated, or the largest public size that the participants declare when they accept. No record is ever left out:
  * an organization whose public size exceeds the cap refuses, before anything is charged.
  */

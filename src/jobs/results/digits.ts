@@ -19,7 +19,7 @@ function decimalsFor(size: number, digits: number): number {
 	return Math.max(0, digits - 1 - Math.floor(Math.log10(Math.abs(size))));
 }
 
-/** Rounds to the nearest (0), down (-1) or up (1). A number too fine for that is returned as it is. */
+/** Rounds to the nearest (0), down (-1) or up (1). A number too fine for that is returned unchanged. */
 function roundedTo(value: number, decimals: number, direction: -1 | 0 | 1 = 0): number {
 	if (value === 0) return 0;
 	if (!Number.isFinite(value) || decimals > Math.min(MAX_DECIMALS, decimalsFor(value, DOUBLE_DIGITS) + 1))
@@ -57,7 +57,7 @@ export function roundedInterval([low, high]: Interval): Interval {
 	return [roundedTo(low, decimals, -1), roundedTo(high, decimals, 1)];
 }
 
-/** What is known of a statistic's noise. It is exact if neither field is there. */
+/** A statistic with a description of its noise. It is exact if both noise fields are absent. */
 export interface Statistic {
 	readonly value: number;
 	readonly interval?: Interval | undefined;

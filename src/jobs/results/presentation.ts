@@ -40,7 +40,7 @@ export interface ResultView {
 }
 
 export interface Presentation {
-	/** What the job computes: a kind of model, a program or a kind of query. */
+	/** The subject of the job: a kind of model, a program or a kind of query. */
 	readonly subject?: string | undefined;
 	/** Qualifies the technique's name, such as the training algorithm. */
 	readonly method?: string | undefined;
@@ -50,7 +50,7 @@ export interface Presentation {
 	readonly result?: ResultView | undefined;
 }
 
-/** What the node knows about a job besides its specification. */
+/** The node's knowledge of a job, apart from its specification. */
 export interface JobOutcome {
 	/** The answer that this organization received, if any. */
 	readonly answer: object | undefined;

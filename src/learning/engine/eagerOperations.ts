@@ -189,7 +189,7 @@ function maxPool(
 	return {
 		output,
 		backward: (error) => {
-			// At each offset of the windows: the error goes where the largest value stands first.
+			// At each window offset, route the error to the first occurrence of the maximum.
 			const offsets = size[0] * size[1];
 			let free = tf.onesLike(error);
 			const parts = Array.from({ length: offsets }, (_, offset) => {

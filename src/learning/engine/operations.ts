@@ -1,5 +1,5 @@
 /**
- * The tensor operations that the layer rules are written against, and what a backend offers.
+ * The tensor operations that the layer rules are written against, and the backend interface.
  *
  * `T` is a backend's tensor: a live tfjs tensor for the eager backend, the name of a value in a
  * graph under construction for ONNX. All tensors are float32 and the first dimension of everything
@@ -7,7 +7,7 @@
  * steps, features], images [rows, channels, height, width]. Arithmetic broadcasts as in NumPy.
  * Shapes given to an operation may hold one -1, which stands for the batch.
  *
- * What an operation yields for one example must not depend, not even in its last bit, on the other
+ * An operation's result for one example must not depend, not even in its last bit, on the other
  * examples or on the example's place among them: a neighbour's last bit can decide on which side of
  * zero an activation falls, and then its clipped gradient moves by far more than rounding. Only
  * `matmul` of a transposed batch, `wideMatmul`, `sumOverRows` and `scatterAdd` join examples.

@@ -19,7 +19,7 @@ export interface CellRules {
 	readonly loose: readonly CellRule[];
 }
 
-/** What `String.trim` removes. */
+/** The characters that `String.trim` removes. */
 export const BLANKS = "[\\t-\\r\\p{Z}\\x{FEFF}]*";
 const DECIMAL_KEY = /^([+-]?)(\d+)(?:\.(\d+))?$/;
 const THOUSANDS_KEY = /^([+-]?[1-9]\d{0,2})(\d{3})$/;

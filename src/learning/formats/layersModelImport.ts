@@ -1,4 +1,4 @@
-/** Reads TensorFlow.js LayersModels: a Sequential, or a graph that is a chain but for residual blocks. */
+/** Reads TensorFlow.js LayersModels: a Sequential, or a graph that is a chain apart from residual blocks. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Layer, LayerOf } from "../layers.ts";
@@ -73,7 +73,8 @@ export function importLayersModel({ modelJson, weights }: LayersModelFiles): Tra
 	const nodes = nodesOf(modelTopology);
 	const named =
 		modelTopology.class_name === "Sequential" ? undefined : modelTopology.config.output_layers[0][0];
-	// What follows our models' last layer is in no model: the label's unit.
+	// Layers after the last layer of an Althing model only restore the label's unit, and are not part of the
+	// model.
 	const output = named === undefined || named.startsWith(RECORDS) ? nodes.at(-1)?.name : named;
 	if (output === undefined) throw invalid("it has no layers");
 	const steps = chainTo(new Map(nodes.map((node) => [node.name, node])), output);

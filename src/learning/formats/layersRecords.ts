@@ -1,5 +1,5 @@
 /**
- * The way from a record's codes to a model's features, in layers that TensorFlow.js has: what
+ * Converts a record's codes to a model's features, in layers that TensorFlow.js has: what
  * data/features/featureEncoder.ts computes. TensorFlow.js has no texts, so records come as codes, [batch,
  * columns]: a category as its place in the public list, a date as days since 1970-01-01.
  *
@@ -21,7 +21,7 @@ export const RECORDS = "records_";
 
 export interface LayerWithWeights extends KerasLayer {
 	readonly name: string;
-	/** By Keras' names for them. */
+	/** The weights, under their Keras names. */
 	readonly weights: readonly {
 		readonly name: string;
 		readonly shape: readonly number[];

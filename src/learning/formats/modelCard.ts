@@ -32,16 +32,16 @@ export interface ModelCardFacts {
 	};
 	/** Empty when the model was trained without differential privacy. */
 	readonly privacy: readonly PrivacySpent[];
-	/** What the job that trained the model revealed. Absent for a model that no job trained. */
+	/** The disclosure statement of the job that trained the model. Absent if no job trained it. */
 	readonly disclosure?: StatedDisclosure;
 	/** The trainer's runtime, as `Trainer.backend` says. */
 	readonly backend: string;
 	readonly metrics: Readonly<Record<string, number>>;
 	/** The 95 % intervals of the metrics that contain noise, by the same names. */
 	readonly intervals?: Readonly<Record<string, readonly [low: number, high: number]>>;
-	/** What the metrics were measured on and how far they can be trusted, one sentence each. */
+	/** Notes on the test data and reliability of the metrics, one sentence each. */
 	readonly metricNotes?: readonly string[];
-	/** What the guarantee does not cover, one sentence each, beside the card's own. */
+	/** Limits of the guarantee, in addition to the card's own, one sentence each. */
 	readonly limits: readonly string[];
 	/** SHA-256 in hex of each exported file. */
 	readonly files: Readonly<Record<string, string>>;

@@ -1,4 +1,4 @@
-/** ONNX nodes from a column's input to its codes, by the rules of data/features/cellCodes.ts. */
+/** ONNX nodes that convert a column's input to codes, following the rules of data/features/cellCodes.ts. */
 import { codeOf, MISSING_WORDS, missingCodesOf, missingCodeValues } from "../../data/features/cellCodes.ts";
 import { type FeatureColumn, isLenient, wordsOf } from "../../data/features/featureColumns.ts";
 import { FLOAT, INT64 } from "../engine/onnxProtobuf.ts";

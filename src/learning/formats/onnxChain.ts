@@ -1,5 +1,5 @@
 /**
- * ONNX files of other programs, read as one chain of layers: dense (Gemm, or MatMul and Add),
+ * Reads ONNX files from other programs as one chain of layers: dense (Gemm, or MatMul and Add),
  * convolution, pooling, flattening and activations, from a vector [batch, features] or an image
  * [batch, channels, height, width].
  *

@@ -82,7 +82,7 @@ export function writeFeatures(
 					writeCells(writer, column, shifted(writer, column.name, [offset]), offset),
 				);
 	const blocks: string[] = [];
-	/** Where each input of the model stands in the blocks, one after another. */
+	/** The position of each model input in the concatenated blocks. */
 	const order: number[] = [];
 	let width = 0;
 	if (parts.length > 0) {
@@ -114,7 +114,7 @@ export function writeFeatures(
 	return isInOrder ? all : writer.emit("Gather", [all, writer.integers("records.order", order)], { axis: 1 });
 }
 
-/** A float64 input without its offsets, as float32; any other input as it is. */
+/** Subtracts the offsets from a float64 input and casts it to float32. Other inputs are unchanged. */
 function shifted(writer: OnnxWriter, input: string, offsets: readonly number[]): string {
 	if (!offsets.some(Boolean)) return input;
 	return writer.emit("Cast", [writer.emit("Sub", [input, writer.doubles(offsets)])], { to: FLOAT });

@@ -1,7 +1,7 @@
 /**
- * Weights in safetensors (https://huggingface.co/docs/safetensors): an 8-byte little-endian header
- * length, a JSON header with each tensor's type, shape and byte range, then the data. The model
- * description travels in the header's metadata, so that the file is complete by itself.
+ * Reads and writes weights in the safetensors format (https://huggingface.co/docs/safetensors): an 8-byte
+ * little-endian header length, a JSON header with each tensor's type, shape and byte range, then the data.
+ * The header's metadata holds the model description, so the file is self-contained.
  */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";

@@ -1,4 +1,4 @@
-/** The area under the ROC curve: the chance that a record of a class scores above one of another, ties counting half. */
+/** The area under the ROC curve: the probability that a positive record outscores a negative one. Ties count half. */
 import { type Predictions, probabilityOf } from "./predictions.ts";
 import {
 	type Estimated,

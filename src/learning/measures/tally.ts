@@ -1,11 +1,13 @@
 /**
- * Sums over records from which every measure follows (figures.ts). Tallies of blocks of records, and of sites, add up.
+ * The sums over records from which every metric is derived (testMetrics.ts). Tallies are additive across
+ * blocks of records and across participants.
  *
- * Sensitivity. A tally is a list of shares, three sums each, and histograms of scores. To a share a record adds
- * (v, 1 - v, t), with v in [0, 1] and t = v (1 - v): a squared norm of 1 - 2t + t^2 <= 1. To the histograms it adds 1
- * for its own class, and with K > 2 classes 1 / sqrt(K - 1) for each other one: a squared norm of 1 or 2. No record
- * adds to one sum twice. So its squared L2 norm is at most the total of the sections' `touched`, whatever the model
- * says of it. Rounding its terms down to a grid only shortens them.
+ * Sensitivity. A tally is a list of shares, with three sums each, and of score histograms. A record adds (v,
+ * 1 - v, t) to a share, with v in [0, 1] and t = v (1 - v), so its squared norm is 1 - 2t + t^2 <= 1. In the
+ * histograms it adds 1 for its own class and, with K > 2 classes, 1 / sqrt(K - 1) for each other class, so
+ * its squared norm is 1 or 2. No record adds to the same sum twice. Its squared L2 norm is therefore at most
+ * the total of the sections' `touched`, whatever the model predicts. Rounding its terms down to a grid only
+ * shortens them.
  */
 import { distanceAt } from "./distance.ts";
 import { type Predictions, predictedClass, probabilityOf } from "./predictions.ts";
@@ -47,9 +49,12 @@ function sectionsOf({ classes, groups, sites, hasReference }: TallyShape) {
 		outcomes: section(outcomes),
 		groups: section(groups * outcomes),
 		sites: section(sites),
-		/** By class: whether the answer is right, where the class is the label or the answer. */
+		/**
+		 * For each class, whether the prediction is correct, among records with that class as label or
+		 * prediction.
+		 */
 		overlaps: section(classes > 2 ? classes : 0, 2),
-		/** By bin of the stated probability: (1 + that probability - whether it came true) / 2. */
+		/** For each bin of predicted probability, (1 + probability - outcome) / 2. */
 		calibration: section(classes > 0 ? CALIBRATION_BINS : 0),
 		/** The squared error, and the label. */
 		moments: section(classes === 0 ? 2 : 0, 2),

@@ -65,8 +65,9 @@ export interface TestMetrics {
 }
 
 /**
- * @param noiseVariance of each sum, in records squared
- * @param names as many as the tally has groups and sites
+ * Derives the metrics from a tally.
+ * @param noiseVariance the variance of each sum, in records squared
+ * @param names one for each group and participant in the tally
  */
 export function testMetricsOf(
 	tally: Tally,
@@ -113,7 +114,7 @@ export function classMeasuresOf(tally: Tally, noiseVariance: number): Measures<E
 function calibrationError(bins: readonly Share[], records: number): Estimated {
 	let [seen, denoised, deviations, variance] = [0, 0, 0, 0];
 	for (const { yes, no, between, noiseVariance } of bins) {
-		// Of d, the probability less the outcome: yes - no is the sum of d, and yes + no - 4 between that of d^2.
+		// With d = probability - outcome, yes - no is the sum of d, and yes + no - 4 between is the sum of d^2.
 		const ofBin = Math.max(0, yes + no - 4 * between) + 2 * noiseVariance;
 		seen += Math.abs(yes - no);
 		denoised += Math.sqrt(Math.max(0, (yes - no) ** 2 - 2 * noiseVariance));

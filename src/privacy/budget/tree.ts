@@ -45,7 +45,7 @@ export class AccountTree implements TreeShape {
 	readonly #children = new Map<string, readonly string[]>();
 	/** Registrations by dataset name. */
 	readonly #datasets = new Map<string, Registration>();
-	/** By account. */
+	/** The split of each account's unnamed charges. */
 	readonly #unnamed = new Map<string, UnnamedSplit>();
 
 	/** Loads saved accounts into an empty tree. */

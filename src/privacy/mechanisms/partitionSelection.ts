@@ -8,7 +8,7 @@
  * Privacy. If a record leaves the set of keys that get noise unchanged, this is the Gaussian mechanism at L2
  * sensitivity 1, post-processed. Otherwise it takes one key from `minimumCount` - 1 to `minimumCount`. That key is
  * released with probability at most delta, and the output has the same law on both datasets when it is not. So the
- * mechanism is charged as a Gaussian, and delta is added as it is (joint convexity of the hockey-stick divergence).
+ * mechanism is charged as a Gaussian, and delta is added directly (joint convexity of the hockey-stick divergence).
  */
 import { normalQuantileOfLogTail } from "../accounting/numerics/normal.ts";
 import { sampleExactGaussian } from "../samplers/exactGaussian.ts";

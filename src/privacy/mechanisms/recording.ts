@@ -1,6 +1,6 @@
 /**
  * The point that every noise addition and private selection passes through, so that the replay audit (test/replay)
- * can compare a mechanism's inputs on neighbouring datasets.
+ * can compare a mechanism's inputs on neighboring datasets.
  *
  * A recorder sees values before noise and chooses the outputs. Only tests install one: no flag, key or environment
  * variable reaches {@link setRecorder}, and the built package does not contain it.

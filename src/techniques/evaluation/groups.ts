@@ -43,8 +43,8 @@ export function groupsOf(by: Dimension, set: DescribedColumns, codes: Codes): In
 }
 
 /**
- * Checks groups against a data set's columns, without any record.
- * @param by a column's name stands for all values of its public list
+ * Validates groups against a dataset's columns, without reading records.
+ * @param by a column name selects all values of its public list
  * @throws AlthingError `evaluation.bad_groups`, `query.unknown_column` and the like
  */
 export function checkedGroups(by: Dimension | string, set: DescribedColumns): Dimension {

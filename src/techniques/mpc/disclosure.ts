@@ -133,7 +133,7 @@ export function joinItems(data: {
 	return [...items, PUBLIC_SIZE];
 }
 
-/** The audience that a job file's optional list of peer ids stands for. */
+/** Converts a job file's optional list of peer ids to an audience. */
 export function audienceOf(peers: readonly string[] | undefined): Audience {
 	return peers === undefined ? { kind: "participants" } : { kind: "peers", peers };
 }

@@ -15,7 +15,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { Circuit, Instruction, Register } from "./circuit.ts";
 import { operandsOf } from "./execution/schedule.ts";
 
-/** What a register depends on. */
+/** The dependencies of a register. */
 interface Sources {
 	/** The one party whose inputs it depends on. */
 	readonly owner: number | "nobody" | "several";

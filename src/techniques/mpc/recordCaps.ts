@@ -47,7 +47,7 @@ interface CapKey {
 
 const SUMS: readonly CapKey[] = [{ key: "maximumRecordsPerSite", limit: 1e9 }];
 const ROWS: CapKey = { key: "recordsPerSite", limit: MAX_SHARED_ROWS };
-/** By name, the programs that do not only share sums. */
+/** The cap keys of each program that shares more than sums, by program name. */
 const OTHER_KEYS: Readonly<Record<string, readonly CapKey[]>> = {
 	logistic_regression: [ROWS],
 	perceptron: [ROWS],

@@ -128,7 +128,7 @@ function patternsOf(levels: readonly (readonly Level[])[]): Pattern[] {
 	return patterns;
 }
 
-/** The weight of a pattern; 0 if it cannot tell the members of a household apart. */
+/** Returns the weight of a pattern, or 0 if it cannot distinguish the members of a household. */
 function evidenceBits(
 	fields: readonly KeyField[],
 	levels: readonly (readonly Level[])[],

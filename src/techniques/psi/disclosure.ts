@@ -1,4 +1,7 @@
-/** What a private set intersection (PSI) job reveals, for each kind of result and each protocol. */
+/**
+ * The disclosure statement of a private set intersection (PSI) job, for each kind of result and each
+ * protocol.
+ */
 import { EXACT, NO_MODIFIED_TABLE, NO_RESTART, PUBLIC_SIZE } from "../../jobs/commonDisclosures.ts";
 import { ASSUMPTIONS, type Audience, type DisclosedItem, type Disclosure } from "../../jobs/disclosure.ts";
 import { MAX_COMPARED } from "./organizations.ts";

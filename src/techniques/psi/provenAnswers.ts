@@ -1,4 +1,4 @@
-/** Answers in ristretto255: checked against the asker's commitment, and returned with a proof that one secret was used. */
+/** Answers blinded keys in ristretto255: checks them against the requester's commitment, and proves that one secret was used. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { verifyMerkleProof } from "../../../crypto/primitives/merkle.ts";
 import { ELEMENT_BYTES } from "../../../crypto/primitives/ristretto255.ts";

@@ -126,8 +126,8 @@ function tooManyCorrupt(
 const MEMORY_BYTES = 200 * 2 ** 20;
 
 /**
- * By oblivious transfer, for each record: a hash, and at the sender three values and places, at the receiver a value, a bin,
- * the other's tags, a claim and places to look them up.
+ * The memory per record with oblivious transfer. Both parties hold a hash. The sender adds three values and
+ * indices. The receiver adds a value, a bin, the sender's tags, a claim and lookup indices.
  */
 const TRANSFER_BYTES = 180;
 

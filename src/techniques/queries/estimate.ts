@@ -16,7 +16,9 @@ export interface NoiseLaw {
 	readonly tail: (chance: number) => number;
 	/** Bound on what rounding to integer units adds to a coordinate of values, in records. */
 	readonly rounding: number;
-	/** What intervals of means and variances allow for the rounding of each value; that of queries by default. */
+	/**
+	 * The allowance for each value's rounding in intervals of means and variances. Defaults to that of queries.
+	 */
 	readonly valueRounding?: number;
 }
 

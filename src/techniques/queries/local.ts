@@ -40,8 +40,8 @@ export interface LocalPlan {
 	readonly mechanism: "discrete Laplace" | "discrete Gaussian";
 	readonly event: PrivacyEvent;
 	/**
-	 * Of the noise to the law the event charges: with an epsilon from the event, (1 + e^epsilon)
-	 * times it is charged to delta beside it.
+	 * The distance between the sampled noise and the distribution that the event accounts for. Delta is charged
+	 * an extra (1 + e^epsilon) times this, with epsilon from the event.
 	 */
 	readonly totalVariationDistance: number;
 	/** Charge the event before this is called. @throws AlthingError `query.*`, of columns alone */

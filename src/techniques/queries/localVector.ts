@@ -28,7 +28,7 @@ export type Queried = QueryRecords | { readonly sums: Float64Array };
 export interface LocalVectorPlan {
 	readonly length: number;
 	readonly unitsPerRecord: number;
-	/** Its bound on a site's |coordinates|, integer units, is below 2^31. */
+	/** The bound on a participant's absolute coordinates, in integer units, is below 2^31. */
 	readonly encoding: { readonly coordinateBound: number };
 }
 

@@ -42,7 +42,7 @@ export interface QueryPlan {
 const WANTED_SIGMA = 64;
 /** Per share, twice what planNoiseShares insists on. */
 const WANTED_SIGMA_LOCAL = 8;
-/** With so many, rounding fractions adds about 1 % to the sensitivity. */
+/** With this many units, rounding fractions adds about 1% to the sensitivity. */
 const FRACTION_UNITS = 128;
 const MAX_UNITS = 2 ** 20;
 /**
@@ -54,10 +54,11 @@ const MODULUS_BITS = 32;
 const NOISE_TAIL = 12;
 
 /**
- * @throws AlthingError `query.needs_delta` for pure epsilon (noise in shares is Gaussian),
- *   `privacy.no_headroom` when the sites' records and the noise do not fit the ring,
- *   `query.delta_too_small` where epsilon is so large or delta so small that the sampler's distance
- *   to the exact law counts, `privacy.no_honest_noise`, `privacy.unreachable_target`
+ * Plans a federated query.
+ * @throws AlthingError `query.needs_delta` for pure epsilon (distributed noise is Gaussian),
+ *   `privacy.no_headroom` if the participants' records and the noise do not fit the ring,
+ *   `query.delta_too_small` if epsilon is so large or delta so small that the sampler's distance from the
+ *   exact distribution matters, `privacy.no_honest_noise`, `privacy.unreachable_target`
  */
 export function planQuery(spec: QuerySpec, who: Participation): QueryPlan {
 	return planSums(spec, layoutOf(spec), who);
@@ -70,8 +71,9 @@ interface SumLayout {
 	/** Bound on the squared L2 norm of what one record adds, which is at most 1 at each coordinate. */
 	readonly touched: number;
 	/**
-	 * Coordinates that one record adds to, where that bound counts on fractions. Rounding a site's sums to units moves
-	 * each by less than one unit more: by the triangle inequality the sensitivity grows by the root of their number.
+	 * The number of coordinates that one record adds to, if that bound relies on fractions. Rounding a
+	 * participant's sums to units moves each by less than one extra unit, so by the triangle inequality the
+	 * sensitivity grows by the square root of this number.
 	 */
 	readonly fractional?: number;
 }

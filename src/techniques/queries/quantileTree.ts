@@ -1,5 +1,5 @@
 /**
- * Counts of a public grid at several resolutions: a tree with four children a node, from which
+ * Counts of a public grid at several resolutions: a tree with four children per node, from which
  * any cumulative count is a sum of few noisy nodes instead of many noisy cells (Hay et al. 2010).
  *
  * Level l = 1 .. levels has 4^l nodes of equal width; the vector holds level 1 first, nodes in
@@ -30,7 +30,7 @@ export function nodeAbove(cell: number, level: number, levels: number): number {
 export function consistentCells(noisy: Float64Array, levels: number): Float64Array {
 	const averaged = noisy.slice();
 	for (let level = levels - 1; level >= 1; level--) {
-		// A node of this level stands on subtrees of height h counted in levels, itself included.
+		// A node at this level is the root of a subtree with `height` levels, including its own.
 		const height = levels - level + 1;
 		const all = BRANCHING ** height;
 		const below = BRANCHING ** (height - 1);

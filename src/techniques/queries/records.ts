@@ -130,8 +130,9 @@ export function cellOf(records: QueryRecords, dimension: Dimension): (row: numbe
 }
 
 /**
- * Builds the lookup of the number that stands for a category in a column. Categories match as cells do.
- * @throws AlthingError `query.unknown_category` for one that is not in the public list: its count would be nothing but noise
+ * Builds a lookup from a column's categories to their codes. Categories are matched like cells.
+ * @throws AlthingError `query.unknown_category` for a category outside the public list, whose count would be
+ *   pure noise
  */
 function categoryCodes({ name, names }: Column): (category: Category) => number {
 	const indexOf = categoryIndex(names ?? []);

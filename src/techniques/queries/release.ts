@@ -93,7 +93,7 @@ function stepsOf({ least, largest, step }: z.infer<typeof answersSchema>): numbe
 export interface ReleasedAnswer {
 	readonly kind: ReleaseQuery["kind"];
 	readonly answer: number | string;
-	/** What this answer costs. */
+	/** The privacy cost of this answer. */
 	readonly event: PrivacyEvent;
 	/**
 	 * With 95 % probability the answer is no farther than this from the true one (if that lies in the

@@ -77,7 +77,7 @@ const epsilonSchema = z
 	);
 const deltaSchema = z.number().positive().max(1e-2);
 
-/** At one site. */
+/** The privacy parameters of a local query. */
 const privacySchema = z.union([
 	z.strictObject({
 		epsilon: epsilonSchema,
@@ -227,7 +227,10 @@ export function parseQuerySpec(value: unknown): QuerySpec {
 	return parsedQuery(value, querySpecSchema);
 }
 
-/** A question checked against its schema. @throws AlthingError `query.invalid` naming each key that is wrong */
+/**
+ * Validates a query against its schema.
+ * @throws AlthingError `query.invalid` naming each invalid key
+ */
 export function parsedQuery<T>(value: unknown, schema: z.ZodType<T>): T {
 	const parsed = schema.safeParse(value);
 	if (parsed.success) return parsed.data;

@@ -8,7 +8,7 @@ import { cellCount, type Dimension, type QueryOf } from "./spec.ts";
  */
 export interface NoisyCounts {
 	readonly counts: readonly number[];
-	/** Of each count. */
+	/** The standard error of each count. */
 	readonly standardError: number;
 	/** Each count +- this is a 95 % interval, one cell at a time. */
 	readonly halfWidth95: number;

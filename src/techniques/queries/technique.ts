@@ -103,7 +103,7 @@ function queryJobPlan(spec: ResolvedQueryJob, who: Participation, plan: QueryPla
 }
 
 interface AskedSum {
-	/** Of the job. */
+	/** The job's hash. */
 	readonly hash: Uint8Array;
 	readonly kind: string;
 	readonly privacy: { readonly epsilon: number };
@@ -111,7 +111,7 @@ interface AskedSum {
 	readonly partitions: readonly Partition[];
 }
 
-/** What all jobs have in common that release one noised sum. */
+/** Builds the part of the plan that all jobs with a single noised sum share. */
 export function oneSumPlan(
 	asked: AskedSum,
 	who: Participation,

@@ -25,7 +25,7 @@ const NEIGHBORS: Audience = {
 /** For items that leave before their round is decided, so that a second draw of noise is a second release. */
 const ONE_DRAW =
 	"no restart of your node within a round: it then sends new noise, which is charged beyond this epsilon";
-/** A trainer's statistics can reveal more than a gradient, and the node cannot tell what they are. */
+/** A trainer's statistics can reveal more than a gradient, and the node cannot verify what they are. */
 const APPENDED =
 	"the statistics that the trainer computes in each round (for a GLM in R: counts of used, incomplete and clamped records, column moments, score, deviance and the information matrix, which holds all two-way counts and, without noise, the values of a record that alone has a level)";
 
@@ -65,7 +65,9 @@ function individual(privacy: StatedPrivacy, id: string, what: string, to = PARTI
 	return { id, what, to, protection: protectionOf(privacy), assumes: [] };
 }
 
-/** What the robustness mode reveals of each update (protocols/aggregation/inputValidation/README.md). */
+/**
+ * Lists what the robustness mode reveals about each update (protocols/aggregation/inputValidation/README.md).
+ */
 function contributionItems({ privacy, robustness }: ResolvedJobSpec): DisclosedItem[] {
 	// The only mode with distributed noise is a norm bound that hides lengths, and its failures are charged to delta.
 	if (privacy.mechanism === "distributed_gaussian") return [];
@@ -106,7 +108,7 @@ function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
 	const { privacy, robustness, aggregation, compression, personalization, training } = spec;
 	const isExact = privacy.mechanism === "none";
 	const summed = summedOver(aggregation);
-	// Quantized jobs sum each figure in limbs, and the sums of the limbs determine more than their total.
+	// Quantized jobs sum each metric in limbs, and the sums of the limbs reveal more than their total.
 	const figures = isExact && compression?.bits !== undefined ? `${summed} in pieces of a few bits` : summed;
 	const isWeighted =
 		!weighsAlike(spec) || (robustness?.mode === "norm_bound" && robustness.largestWeight !== undefined);
@@ -136,7 +138,7 @@ function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
 	];
 }
 
-/** What a round reveals of the participants' updates together. */
+/** Describes what a round reveals about the participants' combined updates. */
 function updateText(spec: ResolvedJobSpec): string {
 	const { privacy, robustness, aggregation, personalization } = spec;
 	if (robustness?.mode === "secret_sharing" || robustness?.mode === "clear")

@@ -235,7 +235,7 @@ async function contribute(
 	};
 }
 
-/** The outcome of the final evaluation, which leaves the state as it is. */
+/** Returns the outcome of the final evaluation, which leaves the state unchanged. */
 function evaluated(
 	{ spec, plan }: Job,
 	state: Uint8Array,

@@ -114,7 +114,7 @@ export function backward(
 	return { sum, inputErrors: errors[0]! };
 }
 
-/** What each row's gradient is multiplied with. */
+/** Returns the factor by which each row's gradient is multiplied. */
 function clippingFactors(
 	widths: Widths,
 	rows: number,

@@ -5,7 +5,7 @@
 import { exampleLoss, isCorrect } from "../../learning/loss.ts";
 import { backward, clipRows, forward, type Widths } from "./denseNetwork.ts";
 
-/** What is behind the cut: nothing but the loss where `widths` is undefined (logistic regression). */
+/** The network above the cut layer. It is only the loss if `widths` is undefined (logistic regression). */
 export interface TopPart {
 	readonly widths: Widths | undefined;
 	readonly parameters: Float64Array;

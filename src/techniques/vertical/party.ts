@@ -108,7 +108,7 @@ export class VerticalParty {
 		const step = purposeOf(plan.schedule, round);
 		const before = part ?? this.#initial();
 		const own = this.#caughtUp(before, state, errorsBefore(plan.schedule, round));
-		// What moved the part may be of an epoch that this organization was away for until now.
+		// The update to this part may belong to an earlier epoch, during which this organization was offline.
 		const moved =
 			own.bottom === before.bottom
 				? []

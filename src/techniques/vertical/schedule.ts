@@ -15,7 +15,7 @@ export type RoundPurpose =
 			readonly kind: "forward";
 			readonly epoch: number;
 			readonly part: "train" | "heldOut";
-			/** Of the part, counted from 0. */
+			/** The zero-based index of the chunk. */
 			readonly chunk: number;
 	  }
 	/** The label holder's errors for the batch come back. `step` counts them over the job. */

@@ -40,7 +40,7 @@ export const SCORE = 3;
 /** Each held-out record's loss counts at most this. */
 export const LOSS_BOUND = 8;
 const MODULUS_BITS = 32;
-/** Of a norm's integer units: rounding is then far below any noise. */
+/** Bounds the integer units per norm. At this scale, rounding is far below any noise. */
 const MAX_SCALE_EXPONENT = 16;
 /** The sums' integers, without wrapping. */
 export const MAX_INTEGER = 2 ** (MODULUS_BITS - 1) - 1;

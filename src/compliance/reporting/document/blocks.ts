@@ -3,7 +3,9 @@
  * identical.
  */
 
-/** What a text is marked as. The words say it too: colour alone carries no meaning. */
+/**
+ * The status that a text is marked with. The words must convey it too, so that no meaning depends on color.
+ */
 export type Tone = "passed" | "failed" | "gap" | "unknown" | "muted";
 
 /** Each has a contrast of at least 4.5 to 1 (WCAG 2.2, 1.4.3). */
@@ -31,9 +33,9 @@ export interface BarChart {
 	readonly title: string;
 	readonly bars: readonly {
 		readonly label: string;
-		/** Of the full length, from 0 to 1. */
+		/** The fraction of the full length, from 0 to 1. */
 		readonly share: number;
-		/** The figure, beside the bar. */
+		/** The value displayed beside the bar. */
 		readonly text: string;
 		readonly color: string;
 	}[];

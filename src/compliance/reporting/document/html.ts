@@ -1,4 +1,6 @@
-/** A document as one HTML file that loads nothing and runs nothing, for screens, screen readers and print. */
+/**
+ * Renders a document as one self-contained HTML file without scripts, for screens, screen readers and print.
+ */
 import { GRID, INK, MUTED, SERIES, SHADE } from "../../../charts/colors.ts";
 import { element, escapeXml, rectangle, svgDocument, text as svgText } from "../../../charts/svg.ts";
 import {

@@ -40,7 +40,7 @@ export async function pdfOf(document: Document, fonts: Fonts): Promise<Uint8Arra
 		bufferPages: true,
 		// No standard font: those know Latin-1 alone, and their files are not in a bundle.
 		font: "",
-		// What zlib makes of the same bytes differs between its builds.
+		// Compressed output differs between zlib builds, which would make the file irreproducible.
 		compress: false,
 		info: {
 			Title: document.title,
@@ -133,7 +133,7 @@ class Pages {
 		setter.yPt += 8;
 	}
 
-	/** A chart stands on one page, which has room for 40 bars. */
+	/** Draws a chart on a single page, which has room for 40 bars. */
 	#chart(chart: BarChart): void {
 		const setter = this.#setter;
 		const [labelPt, barPt, rowPt] = [150, 250, 15];

@@ -17,11 +17,11 @@ export interface Cell {
 	readonly text: Text;
 	readonly widthPt: number;
 	readonly style: Style;
-	/** Whose content it is; without one it is an artifact, which screen readers skip. */
+	/** The structure element that owns the text. Text without one is an artifact, which screen readers skip. */
 	readonly element?: PDFKit.PDFStructureElement;
 }
 
-/** Where text stands on an A4 page. */
+/** The text area of an A4 page. */
 export const AREA = { leftPt: 48, topPt: 50, widthPt: 499, bottomPt: 785 } as const;
 const LEADING = 1.35;
 /** A higher row is continued on the next page, a lower one moved there whole. */
@@ -32,7 +32,7 @@ const RIGHT_TO_LEFT =
 export class Typesetter {
 	readonly #pdf: PDFKit.PDFDocument;
 	readonly #fonts: readonly Font[];
-	/** Of the next row, from the top of the page. */
+	/** The position of the next row, from the top of the page. */
 	yPt: number = AREA.topPt;
 
 	constructor(pdf: PDFKit.PDFDocument, fonts: Fonts) {
@@ -51,15 +51,15 @@ export class Typesetter {
 		return true;
 	}
 
-	/** What a row needs on the page on which it begins. */
+	/** Returns the height that a row needs on the page where it begins. */
 	roomPt(cells: readonly Cell[]): number {
 		const heights = cells.map((cell) => heightPt(cell.style, this.lines(cell).length));
 		return Math.min(UNBROKEN_PT, Math.max(...heights));
 	}
 
 	/**
-	 * Cells side by side, all of one size and padding.
-	 * @param onNewPage sets what stands above the row on a new page
+	 * Draws cells side by side. All must have the same font size and padding.
+	 * @param onNewPage draws the header above the row on a new page
 	 */
 	row(cells: readonly Cell[], onNewPage?: () => void): void {
 		const { style } = cells[0]!;
@@ -89,7 +89,7 @@ export class Typesetter {
 		this.#pdf.endMarkedContent();
 	}
 
-	/** A cell's text as it is drawn: broken between words, and within one that is wider than the cell. */
+	/** Wraps a cell's text between words, and inside any word that is wider than the cell. */
 	lines({ text, widthPt, style }: Cell): string[] {
 		const pdf = this.#pdf.font(style.font).fontSize(style.sizePt);
 		const roomPt = widthPt - 2 * (style.paddingPt ?? 0);

@@ -118,8 +118,8 @@ function addedUp<T>(
 }
 
 /**
- * [offsets][windows]: the pixel there. In place of padding stands the nearest pixel, which is one of the
- * same window and so changes no maximum.
+ * Returns the pixel at each [offset][window]. Padding is replaced by the nearest pixel, which is in the same
+ * window and so changes no maximum.
  */
 function pixelsByOffset({ size, strides, count, padding }: Windows, shape: ImageSize): number[][] {
 	const place = (side: 0 | 1, window: number, offset: number) =>

@@ -3,12 +3,12 @@ import type { LayerOf } from "../../layers.ts";
 import type { LayerContext, LayerPass } from "./layerRule.ts";
 
 /**
- * A row of the table for each token. An example's gradient has one row for each of its distinct
- * tokens, the sum of the errors at all places where the token stands. That sum is formed at the
- * token's first place, by the matrix of equal tokens; then norms are those of rows, and the table's
- * sum is a scatter in which no two terms of one example meet.
+ * Looks up a row of the table for each token. An example's gradient has one row per distinct token: the sum
+ * of the errors at all of that token's positions. The token-equality matrix forms this sum at the first
+ * position. Norms are then row norms, and the table's sum is a scatter in which no two terms of one example
+ * collide.
  *
- * A record with a number that is no token has a gradient that is not a number, and so counts as zero.
+ * A record that contains an invalid token has a NaN gradient, which counts as zero.
  */
 export function embedding<T>(
 	layer: LayerOf<"embedding">,

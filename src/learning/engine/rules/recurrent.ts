@@ -1,5 +1,5 @@
 /**
- * Recurrent layers, unrolled over the steps of a sequence; back through time (Werbos 1990).
+ * Recurrent layers, unrolled over the steps of a sequence, with backpropagation through time (Werbos 1990).
  *
  * All cells add x_t W + b to their gates, side by side in W; what differs is the step from one state
  * to the next. Kernels act at every step, so their per-example gradients are sums over positions.

@@ -29,7 +29,10 @@ export function summandsOf(values: readonly bigint[], length: number): BigUint64
 	);
 }
 
-/** The totals, followed by zeros. @param sums the decrypted sums of everybody's {@link summandsOf} */
+/**
+ * Returns the totals, followed by zeros.
+ * @param sums the decrypted sums of all parties' {@link summandsOf}
+ */
 export function valuesOf(sums: readonly BigUint64Array[]): bigint[] {
 	return sums.flatMap((residues) =>
 		Array.from({ length: Math.floor(residues.length / RESIDUES_PER_INTEGER) }, (_, index) =>

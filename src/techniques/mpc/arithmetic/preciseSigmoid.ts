@@ -1,9 +1,10 @@
 /**
- * The sigmoid without comparisons, accurate in its tails.
+ * A sigmoid that needs no comparisons and is accurate in its tails.
  *
- * A probability is kept as a pair (a, b) that stands for a / (a + b). Squaring both doubles the log-odds exactly, and a
- * common factor changes nothing. So the score is scaled down to where a cubic is accurate, and the pair is squared back
- * up. Steps of Goldschmidt's division keep a + b near 1 on the way, and make it 1 at the end.
+ * A probability is kept as a pair (a, b) that represents a / (a + b). Squaring both doubles the log-odds
+ * exactly, and a common factor changes nothing. So the score is scaled down to where a cubic is accurate, and
+ * the pair is squared back up. Steps of Goldschmidt's division keep a + b near 1 on the way, and make it 1 at
+ * the end.
  */
 import { Numbers } from "./numbers.ts";
 

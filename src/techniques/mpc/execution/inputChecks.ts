@@ -13,14 +13,15 @@ interface OwnedBits {
 }
 
 /**
- * Opens, for each owner, the sum of r x (x - 1) over its bits x, with public random factors r. The sum is 0 for an honest
- * owner whatever the others shared, and for any other owner with probability 1 / p. The products are checked before the
- * sums are opened, so a wrong answer cannot make an honest owner look guilty.
+ * Opens, for each owner, the sum of r x (x - 1) over its bits x, with public random factors r. The sum is 0
+ * for an honest owner whatever the others shared, and for any other owner with probability 1 / p. The
+ * products are checked before the sums are opened, so a wrong answer cannot make an honest owner look guilty.
  *
- * Each batch of {@link BITS_PER_CHECK} bits takes 6 to 14 rounds, with a few hundred elements in each message.
- * @param bits by place of their owner, this party's shares
- * @param coins 32 bytes that nobody knew before all inputs were fixed
- * @throws AlthingError `mpc.bad_input` with the owners' places; `mpc.wrong_product`
+ * Each batch of {@link BITS_PER_CHECK} bits takes 6 to 14 rounds, with a few hundred elements in each
+ * message.
+ * @param bits this party's shares, by the index of their owner
+ * @param coins 32 bytes that no party knew before all inputs were fixed
+ * @throws AlthingError `mpc.bad_input` with the owners' indices; `mpc.wrong_product`
  */
 export function* requireBits(
 	bits: readonly BigUint64Array[],

@@ -99,9 +99,9 @@ export function multiplied(
 }
 
 /**
- * Shares of (r / sqrt(r^2) + 1) / 2, which is 0 or 1 (Damgard, Fitzi, Kiltz, Nielsen, Toft 2006, section 3): nobody knows
- * which of the two roots r is.
- * @param squares r^2, public
+ * Returns shares of (r / sqrt(r^2) + 1) / 2, which is 0 or 1 (Damgard, Fitzi, Kiltz, Nielsen, Toft 2006,
+ * section 3). No party knows which of the two roots r is.
+ * @param squares the public values r^2
  */
 function bitsFrom(field: Field, shares: BigUint64Array, squares: BigUint64Array): BigUint64Array {
 	const half = field.invert(2n);

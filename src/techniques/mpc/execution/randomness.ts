@@ -102,7 +102,7 @@ function* expanded(field: Field, own: Parties, context: Uint8Array, circuit: Cir
 	};
 }
 
-/** An error that names nobody counts as this party's own failure, and rounds would continue without it. */
+/** An error that blames no party counts as this party's own failure, and rounds would continue without it. */
 function keysFrom(...agreement: Parameters<typeof agreeOnKeys>): SetKeys {
 	try {
 		return agreeOnKeys(...agreement);

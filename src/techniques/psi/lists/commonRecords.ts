@@ -63,11 +63,11 @@ export interface CommonRecords {
 }
 
 export interface CommonFileRequest extends KeyHashing {
-	/** Of the key list. */
+	/** The directory of the key list. */
 	readonly directory: string;
 	/** Records that the list was made of. */
 	readonly records: number;
-	/** Of {@link PlaceBits}. */
+	/** The intersection, as the bytes of a {@link PlaceBits}. */
 	readonly common: Uint8Array;
 	/** The output file, which is replaced durably. */
 	readonly path: string;

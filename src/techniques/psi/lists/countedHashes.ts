@@ -1,4 +1,4 @@
-/** The keys that stand for a record in a count or a sum. */
+/** The keys that represent a record in a count or a sum. */
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { hashKey } from "../../../../crypto/psi/keyHash.ts";

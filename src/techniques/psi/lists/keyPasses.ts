@@ -74,7 +74,7 @@ export function passOver(source: RecordSource, pass: KeyPass, signal?: AbortSign
 	return passOverKeys(keys(), pass, (record) => block.values[record - block.first] as number);
 }
 
-/** Of a source with a key column. */
+/** Yields the keys of a source that has a key column. */
 async function* keysOf(source: RecordSource, signal?: AbortSignal): AsyncIterable<readonly string[]> {
 	for await (const { keys = [] } of chunksUntil(source, signal)) yield keys;
 }

@@ -9,7 +9,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 const PART_ENTRIES = 2 ** 17;
 /** A partition this large cannot arise by chance. */
 const MAX_PART_ENTRIES = 2 ** 21;
-/** Of a part, before they are written to its file. */
+/** The bytes that a partition buffers before writing to its file. */
 const BUFFER_BYTES = 2 ** 16;
 const WORD_BYTES = 4;
 

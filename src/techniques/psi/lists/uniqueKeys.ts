@@ -7,7 +7,7 @@ import { PlaceBits } from "../lists/placeBits.ts";
 /** Records that are equal in all normalized fields count as one person. */
 export class UniqueKeys {
 	readonly #context: Uint8Array;
-	/** By record: 32 bits of a hash of its fields. */
+	/** A 32-bit hash of each record's fields. */
 	readonly #persons: Uint32Array;
 	readonly #withKey: PlaceBits;
 

@@ -99,7 +99,7 @@ class Shapes {
 /** Keys that are written differently and read alike. */
 class Merges {
 	readonly examples: string[][] = [];
-	/** By normal form: its first spelling. */
+	/** Maps each normal form to its first spelling. */
 	readonly #first = new Map<string, string>();
 	readonly #others = new Set<string>();
 	#isComplete = true;

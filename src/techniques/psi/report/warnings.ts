@@ -13,7 +13,7 @@ const NOTABLE_SHARE = 0.05;
 /** Two key columns are often one identifier, such as a ward and a number. */
 const FEWEST_FUZZY_FIELDS = 3;
 
-/** Depends on the job alone, so everybody may see it. */
+/** This warning depends only on the job, so any party may see it. */
 export function lowRecallWarning({ fields, passes }: KeyForms): AnswerWarning | undefined {
 	if (!Array.isArray(passes)) return undefined;
 	const recall = expectedRecall(fields, passes);

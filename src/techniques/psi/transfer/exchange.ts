@@ -129,7 +129,7 @@ export class SenderExchange implements TransferExchange {
 	readonly #hashes: Uint32Array;
 	readonly #workers: TransferWorkers;
 	readonly #secret = new Int32Array(randomBytes(COLUMNS / 8).buffer);
-	/** By entry: {@link CHOICES} for each key. */
+	/** The entries' values, {@link CHOICES} for each key. */
 	readonly #values: Int32Array;
 	#answer: Uint8Array = new Uint8Array();
 	#side: SenderSide | undefined;

@@ -16,7 +16,9 @@ export interface Side {
 	readonly sentBytes: number;
 }
 
-/** @param hashes of the keys of whoever learns first what is common, and of the other one */
+/**
+ * @param hashes the key hashes of the party that learns the intersection first, then those of the other party
+ */
 export async function exchangeByTransfer(
 	hashes: readonly [Uint8Array, Uint8Array],
 ): Promise<{ readonly receiver: Side; readonly sender: Side }> {

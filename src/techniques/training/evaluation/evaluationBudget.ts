@@ -1,8 +1,9 @@
 /**
- * How a training job divides its held-out budget between the learning curve and the final model.
+ * Divides a training job's test set budget between the learning curve and the final model.
  *
- * Evaluations are Gaussian mechanisms without sampling, which compose exactly: their precisions 1 / z^2 add up (Dong, Roth
- * and Su 2022, Corollary 3.3). Moving precision from one evaluation to another therefore leaves epsilon as it is.
+ * Evaluations are Gaussian mechanisms without sampling, which compose exactly: their precisions 1 / z^2 add
+ * up (Dong, Roth and Su 2022, Corollary 3.3). Moving precision from one evaluation to another therefore
+ * leaves epsilon unchanged.
  */
 import { z } from "zod";
 

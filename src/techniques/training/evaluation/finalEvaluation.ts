@@ -1,5 +1,5 @@
 /**
- * The evaluation of the final model: one more secure sum after the training rounds, of six integers modulo 2^32.
+ * The evaluation of the final model: one more secure aggregation after the training rounds, of six integers modulo 2^32.
  *
  * Each participant sums its held-out records' loss, score and 1 - score. A record adds at most 1 to the first and splits 1
  * between the other two, so the L2 sensitivity is sqrt(2). Releasing the count instead of 1 - score would cost sqrt(3) and
@@ -150,7 +150,10 @@ export function finalMetrics(
 	return metricsOf({ loss, score, count: score + rest, noiseVariance, isCountDerived: true }, largestError);
 }
 
-/** What the final evaluation costs. An organization's records are in both parts, so protecting it charges both. */
+/**
+ * Returns the charges of the final evaluation. An organization has records in both the training and test
+ * sets, so protecting it charges both.
+ */
 export function finalCharges(
 	privacy: Privacy,
 	{ noiseMultiplier, sigmaLocal }: FinalEvaluationPlan,

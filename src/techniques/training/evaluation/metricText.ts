@@ -80,7 +80,7 @@ export function lacksInterval(metrics: ShownMetrics): boolean {
 	return hasScore && (metrics.accuracyInterval ?? metrics.meanErrorInterval) === undefined;
 }
 
-/** What limits the metrics of a model that an older version stored; undefined where nothing does. */
+/** Returns the caveat, if any, on the metrics of a model that an older version stored. */
 export function modelCaveat(
 	model: ShownMetrics & {
 		readonly round: number;

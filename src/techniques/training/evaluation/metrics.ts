@@ -1,11 +1,11 @@
 /**
- * From the sums of an evaluation to metrics with 95 % intervals. The intervals cover the noise, so they are for the true
+ * Converts an evaluation's sums to metrics with 95% intervals. The intervals cover the noise, so they are for the true
  * value on the held-out records, not for the population. Only +, -, *, / and square roots are used: the metrics are part
  * of a round's certified result, and every node must compute the same bits.
  */
 import { Z_95 } from "../../../learning/measures/shares.ts";
 
-/** What a round's result holds of an evaluation. The ends of an interval are absent without noise. */
+/** The evaluation metrics in a round's result. Interval bounds are absent without noise. */
 export type RoundMetrics = {
 	readonly loss?: number;
 	readonly lossLow?: number;

@@ -31,9 +31,9 @@ interface Replacement {
 	readonly retired: string;
 	/** The keys that change; undefined if no current option is equivalent. */
 	readonly keys: Partial<JobKeys> | undefined;
-	/** The replacement, as it is written in a job file. */
+	/** The replacement, in job file syntax. */
 	readonly written: string;
-	/** What differs for the submitter. */
+	/** The difference that the submitter will notice. */
 	readonly effect: string;
 }
 

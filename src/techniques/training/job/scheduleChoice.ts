@@ -4,7 +4,10 @@ import type { RoundKeys } from "./cohortTreeChoice.ts";
 import type { PrivacyChoice } from "./privacyChoice.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
-/** Why a job's rounds cannot wait for everybody's training, and what to change; undefined if they can. */
+/**
+ * Explains why a job's rounds cannot wait for every participant's training, and what to change. Returns
+ * undefined if they can.
+ */
 export function contributionTimeContradiction({
 	aggregation,
 	training,

@@ -51,7 +51,7 @@ export interface OwnLoop {
  * data.
  */
 const SHOWN = new Set(["trainer.late", "trainer.not_clipped"]);
-/** Code of the one error that stands for every failure of the process in a job that protects records. */
+/** The single error code for every failure of the process in a job that protects records. */
 export const NO_ANSWER = "trainer.no_answer";
 /** Relative tolerance for rounding in a sum of metrics that are all at their bound. */
 const METRIC_ROUNDING = 1e-6;

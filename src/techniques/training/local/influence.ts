@@ -37,7 +37,10 @@ export interface Influence {
 	readonly largest: number;
 }
 
-/** @throws AlthingError `trainer.not_clipped` naming both figures, `trainer.bad_answer`, `trainer.away`, `trainer.silent` */
+/**
+ * @throws AlthingError `trainer.not_clipped` with both values, `trainer.bad_answer`, `trainer.away`,
+ *   `trainer.silent`
+ */
 export async function measureInfluence(
 	ask: Ask,
 	parameters: Float32Array,

@@ -1,4 +1,7 @@
-/** What each robustness mode requires of a job's participants, and the room that it takes in the plan. */
+/**
+ * The requirements that each robustness mode places on a job's participants, and the headroom that it needs
+ * in the plan.
+ */
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Participation } from "../../../jobs/participation.ts";

@@ -101,7 +101,7 @@ export interface TrainingPlan {
 	readonly report?: ReportPlan | undefined;
 }
 
-/** What the plans of all mechanisms have in common. */
+/** The part of a plan that all mechanisms share. */
 export interface PlanOutline
 	extends Pick<
 		TrainingPlan,

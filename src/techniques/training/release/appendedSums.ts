@@ -31,8 +31,8 @@ export function withAppendedSum(
 }
 
 /**
- * A job's model as it is exported and hashed. A job that appends changes only the last tensor, so the others are left
- * out: their initial values would be taken for results.
+ * Returns a job's model in the form that is exported and hashed. A job that appends changes only the last
+ * tensor. The others are omitted, because their initial values could be mistaken for results.
  */
 export function trainedPart(spec: ResolvedJobSpec, trained: TrainedModel): TrainedModel {
 	if (!appendsSums(spec)) return trained;

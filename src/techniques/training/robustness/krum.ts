@@ -1,4 +1,4 @@
-/** Rules by distances to the nearest others: Krum, multi-Krum (Blanchard et al. 2017), Bulyan (El Mhamdi et al. 2018). */
+/** Rules based on nearest-neighbor distances: Krum, multi-Krum (Blanchard et al. 2017), Bulyan (El Mhamdi et al. 2018). */
 import { requireBreakdown } from "./breakdown.ts";
 import { meanAroundMedian } from "./coordinates.ts";
 import { type PairMatrix, squaredDistances, submatrix } from "./gram.ts";

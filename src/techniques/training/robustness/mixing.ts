@@ -24,9 +24,9 @@ export function mixNearestNeighbours(vectors: Vectors, attackers: number): Float
 }
 
 /**
- * Means of ceil(n / bucketSize) random buckets (Karimireddy, He, Jaggi 2022): variance falls, and f
- * attackers spoil at most f buckets.
- * @param seed 32 bytes that nobody could choose when the vectors were made
+ * Averages the vectors in ceil(n / bucketSize) random buckets (Karimireddy, He, Jaggi 2022). This lowers the
+ * variance, and f attackers corrupt at most f buckets.
+ * @param seed 32 bytes that no participant could choose when the vectors were made
  * @returns the buckets' means, and each bucket's members as sorted indices
  * @throws AlthingError `robustness.bad_argument`, `robustness.bad_vectors`
  */

@@ -176,7 +176,7 @@ export type SharedChoice = z.infer<typeof secretSharingSchema>;
 /** Modes with input validation under secure aggregation. Stored `strict` jobs are planned and audited as such. */
 export const VALIDATED_MODES: readonly RobustnessChoice["mode"][] = ["norm_bound", "reputation", "strict"];
 
-/** What a mode reveals about the updates. */
+/** The information that each mode reveals about the updates. */
 const SHOWN: Readonly<Record<string, string>> = {
 	reputation: "17 projections of",
 	strict: "distances between",

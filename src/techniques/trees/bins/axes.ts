@@ -7,14 +7,20 @@ export function wholeAxis(column: number, { shares }: ColumnBins): Axis {
 	return { column, cells: shares.length, cellOf: shares.map((_, bin) => bin) };
 }
 
-/** Of an ordered column: cells between some of its edges, and a last one for missing values. @param cuts distinct places of edges */
+/**
+ * Builds an ordered column's axis: cells between the chosen edges, and a last cell for missing values.
+ * @param cuts distinct edge indices
+ */
 export function cutAxis(column: number, { shares }: ColumnBins, cuts: readonly number[]): Axis {
 	const ends = new Set([...cuts, shares.length - 2]);
 	let cell = 0;
 	return { column, cells: cuts.length + 2, cellOf: shares.map((_, bin) => (ends.has(bin) ? cell++ : cell)) };
 }
 
-/** At most so many cells of about equal shares, or for the most frequent categories; and one for the rest. */
+/**
+ * Builds an axis of at most `most` cells, with roughly equal shares or for the most frequent categories, plus
+ * one cell for the rest.
+ */
 export function coarseAxis(column: number, bins: ColumnBins, most: number): Axis {
 	const { kind, shares } = bins;
 	if (shares.length <= most + 1) return wholeAxis(column, bins);
@@ -27,7 +33,7 @@ export function coarseAxis(column: number, bins: ColumnBins, most: number): Axis
 	};
 }
 
-/** Of the training records, by cell. */
+/** Returns the share of the training records in each cell. */
 export function cellShares({ column, cells, cellOf }: Axis, bins: readonly ColumnBins[]): number[] {
 	const sums = new Array<number>(cells).fill(0);
 	for (const [bin, share] of bins[column]!.shares.entries()) sums[cellOf[bin]!]! += share;

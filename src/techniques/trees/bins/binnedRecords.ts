@@ -38,8 +38,8 @@ export function binned(
 }
 
 /**
- * The least float32 code that a site cannot tell from an edge, once both are scaled and rounded. As an edge it parts
- * codes, which predictions go by, exactly as {@link binned} parts a site's records.
+ * Returns the smallest float32 code that equals an edge once both are scaled and rounded. Used as an edge, it
+ * splits the codes that predictions use exactly as {@link binned} splits a participant's records.
  */
 export function leastAlike(edge: number, bounds: Bounds, scale: FeatureEncoder["scale"]): number {
 	const held = Math.fround(scaled(edge, bounds, scale));

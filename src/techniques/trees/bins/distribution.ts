@@ -66,7 +66,7 @@ function jumpBetween(left: Pool, right: Pool | undefined): Probe[] {
  * are kept.
  */
 export function fitDistribution([least, largest]: Bounds, probes: readonly Probe[]): Distribution {
-	// Of probes at one code the largest comes first, so that all of them are pooled.
+	// Among probes at the same code, the largest comes first, so that all of them are pooled.
 	const sorted = probes.toSorted((a, b) => a[0] - b[0] || b[1] - a[1]);
 	const points = pooled(sorted).flatMap((pool, i, pools): Probe[] => [
 		[pool.code, pool.share],
@@ -100,7 +100,7 @@ function interpolated(xs: readonly number[], ys: readonly number[], x: number): 
 	return ys[next - 1]! + part * (ys[next]! - ys[next - 1]!);
 }
 
-/** Of the bins that ascending edges make: one more than there are edges. */
+/** Returns the share of each bin between ascending edges. There is one more bin than edges. */
 export function sharesBetween(distribution: Distribution, edges: readonly number[]): number[] {
 	const below = [0, ...edges.map((edge) => shareBelow(distribution, edge)), 1];
 	return below.slice(1).map((share, bin) => Math.max(0, share - below[bin]!));

@@ -13,7 +13,7 @@ import { categoryShares, orderedShares } from "./constantColumn.ts";
 import { evenEdges, fitDistribution, quantileOf, sharesBetween, sharesOf, spreadOf } from "./distribution.ts";
 
 const FEWEST_PROBES = 3;
-/** Of the rounds of a job with noise, and so of its budget. */
+/** The survey's fraction of the rounds of a job with noise, and therefore of its budget. */
 const SURVEY_SHARE = 0.1;
 const MAX_ROUNDS = 30;
 const ROUNDS_WITHOUT_NOISE = 3;
@@ -33,14 +33,16 @@ export function surveySize(table: Table): StepSize {
 	return { length: sumOf(columns.map(({ bins }) => bins)), touched: columns.length };
 }
 
-/** The features, and last the label of a regression, on the scale that sites hold it in. */
+/**
+ * Returns the features, followed by the label of a regression, on the scale that participants store it in.
+ */
 function surveyedColumns({ columns, task, encoder }: Table): readonly Column[] {
 	if (task !== "regression") return columns;
 	const bounds = [encoder.scale === "unit" ? 0 : -1, 1] as const;
 	return [...columns, { kind: "ordered", bins: 33, bounds, mayBeMissing: false, edges: "quantiles" }];
 }
 
-/** What is known before the first round: the bounds. */
+/** Returns the state before the first round, when only the bounds are known. */
 export function unsurveyed(table: Table): Pick<TreeState, "survey" | "bins" | "output"> {
 	const survey = surveyedColumns(table).map((column) => ({
 		probes: [],
@@ -167,7 +169,8 @@ function binsOf(table: Table, column: Column, { probes, counts }: Surveyed, binN
 	const { encoder } = table;
 	const { bounds, bins } = column;
 	const publicEdges = publicEdgesOf(column);
-	// Probes close in on a frequent value, and may end just above it where the sites see none of the difference.
+	// Probes converge on a frequent value, and may end just above it, by a margin too small for participants to
+	// resolve.
 	const exact = publicEdges
 		? probes
 		: probes.map(([code, share]): Probe => [leastAlike(code, bounds, encoder.scale), share]);

@@ -8,9 +8,9 @@ import type { Cell, Effect } from "./effects.ts";
 export class Captions {
 	readonly model: TreeModel;
 	readonly columns: readonly FeatureColumn[];
-	/** What each output is about: a class, or the label. */
+	/** The subject of each output: a class, or the label. */
 	readonly outputs: readonly string[];
-	/** What effects add to, as "the log-odds of outcome = died". */
+	/** The quantity that effects add to, such as "the log-odds of outcome = died". */
 	readonly score: string;
 
 	constructor(model: TreeModel, { features, label }: DescribedRecords) {
@@ -63,7 +63,7 @@ export class Captions {
 		return column.kind === "category" || column.missing !== undefined || !this.isMissing(place, cell);
 	}
 
-	/** Of a number or a date, as codes; undefined for other columns. */
+	/** Returns the bounds of a number or date column as codes, or undefined for other columns. */
 	bounds(place: number): Interval | undefined {
 		const column = this.columns[place]!;
 		if (column.kind === "date") return [dayOf(column.bounds[0]), dayOf(column.bounds[1])];

@@ -20,16 +20,16 @@ export interface Span {
 
 export interface ColumnAxis {
 	readonly spans: readonly Span[];
-	/** Of a number or a date that may be missing: set apart, behind the values. */
+	/** The separate span after the values, for a number or date that may be missing. */
 	readonly missing?: Span;
 	/** Their values are pixels. */
 	readonly ticks: readonly Tick[];
-	/** What a reader must know of how it is drawn. */
+	/** A note that the reader needs to interpret the axis. */
 	readonly note?: string;
 }
 
 const MAX_CATEGORIES = 10;
-/** An axis is stretched where so many of the records lie in this first part of it. */
+/** An axis is stretched if this fraction of the records falls within this first part of it. */
 const CROWDED = { records: 0.7, part: 0.15 };
 /** Parts of the axis at which values end and missing ones begin. */
 const BESIDE_MISSING = [0.8, 0.89] as const;

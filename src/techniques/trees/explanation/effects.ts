@@ -6,11 +6,11 @@
 import { type Axis, type ColumnBins, cellOf, type Term, type TreeModel } from "../model/treeModel.ts";
 import { partialDependence } from "./partialDependence.ts";
 
-/** Bins of one column that an effect does not tell apart. Missing values have the last cell to themselves. */
+/** The bins of one column that an effect treats alike. Missing values have the last cell to themselves. */
 export interface Cell {
 	/** Ascending. */
 	readonly bins: readonly number[];
-	/** Of the training records, estimated. */
+	/** The estimated share of the training records. */
 	readonly share: number;
 }
 
@@ -22,13 +22,13 @@ export interface EffectAxis {
 export interface Effect {
 	/** One, with a cell for each bin, or two. */
 	readonly axes: readonly EffectAxis[];
-	/** By output, [cells of the first axis, cells of the second], row-major; zero on average. */
+	/** For each output, a row-major [first axis cells, second axis cells] matrix with mean zero. */
 	readonly scores: readonly (readonly number[])[];
-	/** By output: the mean absolute score. The two columns of a pair count as independent. */
+	/** The mean absolute score of each output. The two columns of a pair are treated as independent. */
 	readonly importances: readonly number[];
 	/** Their mean. */
 	readonly importance: number;
-	/** Of trees: the column's share of the gain of all splits, which counts interactions too. */
+	/** For trees, the column's share of the total split gain, which includes interactions. */
 	readonly gainShare?: number;
 }
 

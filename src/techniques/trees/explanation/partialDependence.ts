@@ -8,18 +8,18 @@ import { gainOf, joined, weighed } from "./leafWeights.ts";
 export interface PartialDependence {
 	/** Mean score of the trees together, by output. */
 	readonly mean: readonly number[];
-	/** By column, [bins, outputs]: how far the score is from that mean. */
+	/** For each column, the score's deviation from that mean, as [bins, outputs]. */
 	readonly curves: readonly Float64Array[];
-	/** By column: the sum of squares that its splits explain. */
+	/** For each column, the sum of squares that its splits explain. */
 	readonly gains: readonly number[];
 }
 
 interface Subtree extends Leaf {
-	/** Of the columns that it splits, around its own mean. */
+	/** The curves of the columns that the subtree splits on, relative to its own mean. */
 	readonly curves: ReadonlyMap<number, Float64Array>;
 }
 
-/** Of all columns, in one walk through each tree. */
+/** Computes the partial dependence of all columns in one traversal of each tree. */
 export function partialDependence({ bins, intercept, trees }: TreeModel): PartialDependence {
 	const outputs = intercept.length;
 	const flatCurve = (column: number) => new Float64Array(bins[column]!.shares.length * outputs);

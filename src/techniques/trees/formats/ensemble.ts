@@ -27,7 +27,7 @@ export interface ListedNode extends Leaf {
 
 /** No code is below it: a split there parts missing values from all others. */
 const LOWEST_FLOAT32 = -3.4028234663852886e38;
-/** Terms know shares, not records: their leaves count so many in all. */
+/** Terms store shares, not record counts, so their leaves are scaled to this total. */
 const TERM_RECORDS = 1e6;
 
 /**

@@ -93,7 +93,7 @@ function categoryNames(columns: readonly FeatureColumn[]): object {
 	};
 }
 
-/** What the trees of all outputs have in common. */
+/** Returns the structure that the trees of all outputs share. */
 function structureOf(nodes: readonly ListedNode[], columns: number): object {
 	const parents = nodes.map(() => NO_PARENT);
 	for (const [id, { split }] of nodes.entries())
@@ -121,7 +121,7 @@ function structureOf(nodes: readonly ListedNode[], columns: number): object {
 		categories_nodes: sets.map(({ id }) => id),
 		categories_segments: offsetsOf(sizes).slice(0, -1),
 		categories_sizes: sizes,
-		// What SHAP values weigh the two sides of a split by.
+		// SHAP values weight the two sides of a split by this.
 		sum_hessian: Float32Array.from(nodes, ({ records }) => records),
 	};
 }
@@ -146,7 +146,7 @@ function offsetsOf(sizes: readonly number[]): number[] {
 	return offsets;
 }
 
-/** XGBoost tells floats from integers by how they are written. Nine digits give a float32 back exactly. */
+/** XGBoost distinguishes floats from integers by their notation. Nine digits round-trip a float32 exactly. */
 function jsonText(value: unknown): string {
 	if (value instanceof Float32Array)
 		return `[${Array.from(value, (one) => Number(one.toPrecision(9)).toExponential()).join()}]`;

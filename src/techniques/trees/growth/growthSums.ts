@@ -28,7 +28,7 @@ export interface GrowthSums extends Omit<Step, "next"> {
 	 * `start`.
 	 */
 	readonly grown: Tree<{ readonly start: number }>;
-	/** What each kind of value is multiplied by in the vector. */
+	/** The multiplier for each kind of value in the vector. */
 	readonly units: Readonly<
 		Record<"residual" | "curvature" | "records" | "splitResidual" | "splitWeight", number>
 	>;

@@ -8,8 +8,9 @@
 import type { Task } from "../../../learning/model.ts";
 
 /**
- * The bins of one column. Of an ordered column, bin b holds the codes from `edges[b - 1]` up to, but without,
- * `edges[b]`; of a category, bin b is value b. One more bin, the last, holds missing values and unlisted categories.
+ * The bins of one column. In an ordered column, bin b holds the codes from `edges[b - 1]` inclusive to
+ * `edges[b]` exclusive. In a categorical column, bin b is value b. An extra last bin holds missing values and
+ * unlisted categories.
  */
 export interface ColumnBins {
 	readonly kind: "ordered" | "category";
@@ -23,7 +24,7 @@ export interface ColumnBins {
 export interface Axis {
 	readonly column: number;
 	readonly cells: number;
-	/** By bin. */
+	/** The cell of each bin. */
 	readonly cellOf: readonly number[];
 }
 

@@ -55,7 +55,7 @@ export interface TreePlan {
 export const MODULUS_BITS = 32;
 /** The number of test metrics: loss, score and record count. */
 export const METRIC_COUNT = 3;
-/** Of the ring's positive half, one half is for the sums and one for their noise. */
+/** The ring's positive half is divided equally between the sums and their noise. */
 const ROOM = 2 ** (MODULUS_BITS - 2);
 export const NOISE_TAIL = 12;
 const MAX_SCALE = 2 ** 16;

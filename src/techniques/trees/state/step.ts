@@ -17,7 +17,7 @@ export interface Example {
 	score: number;
 	/** Label minus prediction, for each output. For classification, its L2 norm is at most 1. */
 	readonly residual: Float64Array;
-	/** By output: the second derivative of the loss, scaled to an L2 norm of at most 1. */
+	/** The second derivative of the loss for each output, scaled to an L2 norm of at most 1. */
 	readonly curvature: Float64Array;
 }
 

@@ -78,7 +78,7 @@ function outer(first: Float64Array, second: readonly number[]): Float64Array {
 	return products;
 }
 
-/** By cell: the squared length of what a record in it adds to all the contrasts. */
+/** Returns, for each cell, the squared norm of one record's contribution to all the contrasts. */
 export function squaredReach({ values, shares }: Contrasts): Float64Array {
 	const reach = new Float64Array(shares.length);
 	for (const contrast of values)

@@ -20,7 +20,7 @@ export interface Boosting {
 
 interface NoisedLeaf {
 	readonly sums: Float64Array;
-	/** Of the noise on each of them. */
+	/** The standard deviation of the noise on each of them. */
 	readonly sigma: number;
 }
 

@@ -1,4 +1,6 @@
-/** What a record adds to the sums of a tree, as bounded integers, and the leaf that follows from such sums. */
+/**
+ * A record's contribution to a tree's sums, as bounded integers, and the leaf values derived from those sums.
+ */
 import { applyLink, type Leaf } from "../../trees/model/treeModel.ts";
 
 /** L2 bounds, in integer units, of one record's residuals, curvatures and count. */
@@ -17,7 +19,7 @@ export const GAIN_SENSITIVITY = RESIDUAL_UNITS + 2;
 export const MAX_STEP = 3;
 
 export interface Targets {
-	/** By record: places in the list of classes. */
+	/** Each record's index in the list of classes. */
 	readonly labels: Uint8Array;
 	/** Chance that a label was replaced by a uniform class; 0 for true labels. */
 	readonly noiseProbability: number;

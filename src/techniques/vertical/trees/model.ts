@@ -11,9 +11,9 @@ import { applyLink, type Leaf } from "../../trees/model/treeModel.ts";
 export interface Condition {
 	/** Place in the organization's description. */
 	readonly column: number;
-	/** Of an ordered column: smaller codes go left. */
+	/** For an ordered column, codes below this go left. */
 	readonly below?: number | undefined;
-	/** Of a category: the value at this place of the public list goes left. */
+	/** For a categorical column, the value at this index of the public list goes left. */
 	readonly equals?: number | undefined;
 	/** Where missing values and unlisted categories go. */
 	readonly missing: "left" | "right";

@@ -12,11 +12,11 @@ import type { ModelPart, PartTree } from "./model.ts";
 import { outputsOf, type VerticalTreesJob } from "./specification.ts";
 
 export interface Publication extends ModelPart {
-	/** By common record: places in the list of classes. */
+	/** The class index of each record in the intersection. */
 	readonly labels?: Uint8Array | undefined;
 }
 
-/** Of an organization's description, in the canonical encoding. */
+/** The maximum size of an organization's description, in the canonical encoding. */
 export const MAX_DESCRIPTION_BYTES = 2 ** 16;
 export const MAX_COLUMNS = 1000;
 /** Bounds on encoded sizes: of a leaf and a branch together without the leaf's values, and of a number. */
@@ -24,7 +24,10 @@ const NODE_BYTES = 96;
 const NUMBER_BYTES = 9;
 const LENGTH_BYTES = 4;
 
-/** Of what every organization shows in every round: a length, a publication or none, and zeros. */
+/**
+ * Returns the size of the frame that every organization sends in every round: a length, an optional
+ * publication, and zero padding.
+ */
 export function frameBytes({ data, model }: VerticalTreesJob): number {
 	const nodes = model.trees * 2 ** model.depth + 1;
 	const treeBytes = nodes * (NODE_BYTES + NUMBER_BYTES * outputsOf(data.classes));

@@ -15,7 +15,7 @@ import { sumsPerLeaf } from "./gradients.ts";
 import type { Codes, Condition } from "./model.ts";
 
 const EVEN_STEPS = 32;
-/** Amounts and counts crowd near zero: there the first step is halved so many times. */
+/** Amounts and counts cluster near zero, so the first step is halved this many times. */
 const HALVINGS = 8;
 
 interface Candidate {
@@ -26,7 +26,7 @@ interface Candidate {
 }
 
 interface BinnedColumn {
-	/** By record. */
+	/** The bin of each record. */
 	readonly bins: Uint16Array;
 	/** The last bin. */
 	readonly missingBin: number;

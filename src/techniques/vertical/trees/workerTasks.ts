@@ -30,8 +30,8 @@ export const verticalTreesTasks: SumTasks = {
 };
 
 /**
- * The summed vector only confirms the order of the records; publications go beside it.
- * @throws AlthingError `vertical.*` where the data set no longer fits the job
+ * The summed vector only confirms the order of the records. Publications are sent alongside it.
+ * @throws AlthingError `vertical.*` if the dataset no longer fits the job
  */
 export function contribution(
 	organization: Organization,
@@ -74,7 +74,7 @@ function drawn(
 	received: Uint8Array | undefined,
 	words: FillWords,
 ): Pick<LocalContribution, "own" | "level" | "samplerDistance"> {
-	// The data set may have been registered anew since the job was accepted.
+	// The dataset may have been registered again since the job was accepted.
 	const unfit = unfitForTrees(spec, { description, submitted, trainingRows: dataset.rows, heldOutRows: 0 });
 	if (unfit !== undefined) throw new AlthingError(unfit.code, unfit.reason);
 	const { records: rows, classes } = spec.data;

@@ -14,7 +14,7 @@ export interface ProductGroup extends MatrixShape {
 	readonly isSquare: boolean;
 }
 
-/** Maps a vector's slots to indices in the concatenated factors. The index past the end stands for zero. */
+/** Maps a vector's slots to indices in the concatenated factors. The index past the end denotes zero. */
 export interface SlotIndices {
 	readonly side: Side;
 	readonly places: () => readonly number[];
@@ -114,7 +114,7 @@ function resultsWithOne(group: ProductGroup, side: Side, slots: number): Pass | 
 	const [parts, steps] = [Math.ceil(otherLines / copies), Math.ceil(inner / neighbours)];
 	if (parts > MAX_REPLIES) return undefined;
 	const linesIn = (block: number) => Math.min(atOnce, lines - block * atOnce);
-	/** @param line among those of one product; the one behind the last stands for zeros, as an element behind the last does */
+	/** @param line the line's index within one product. A line or element past the last one denotes zeros. */
 	const placeOf = (of: Side, product: number, line: number, k: number) => {
 		const many = of === side ? ownLines : otherLines;
 		if (line >= many || k >= inner) return count * many * inner;

@@ -20,7 +20,7 @@ const SILENCE = [NOTHING, NOTHING];
 
 export interface Selection {
 	readonly index: TableIndex;
-	/** By number of the entry, one element for each table: asked for only where they are. */
+	/** Returns one element of each table for every entry. Only the party that holds the tables calls it. */
 	readonly tables: () => readonly BigUint64Array[];
 }
 

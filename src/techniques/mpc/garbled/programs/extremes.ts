@@ -29,7 +29,7 @@ const schema = z.strictObject({
 });
 type Choice = z.infer<typeof schema>;
 
-/** 0 stands for no value, below all others. */
+/** 0 encodes a missing value, which sorts below all others. */
 const BITS = VALUE_BITS + 1;
 const COUNT_BITS = 30;
 

@@ -18,7 +18,7 @@ export const MIN_RESOLVED = 4;
 export interface ColumnSums {
 	readonly records: Numbers;
 	readonly enough: Bits;
-	/** By column. */
+	/** One sum per column. */
 	readonly sums: Numbers;
 	/**
 	 * Sums of products around the means, ordered as `upperPairs`. Those on the diagonal include the padding, so the matrix

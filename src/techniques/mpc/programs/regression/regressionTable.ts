@@ -23,16 +23,16 @@ const MAX_INFLATION = 100_000;
 /** A solution in terms of correlations. Lists by column have the target last. */
 interface Solution {
 	readonly records: number;
-	/** By column, of deviations in [-1, 1]. */
+	/** Each column's sum of deviations in [-1, 1]. */
 	readonly sums: readonly number[];
-	/** By column: the centered sum of squares, with the padding. */
+	/** Each column's centered sum of squares, including the padding. */
 	readonly squares: readonly number[];
 	readonly padding: number;
 	/** The most that padding and rounding add to a sum of squares. */
 	readonly error: number;
-	/** By feature, standardized. */
+	/** The standardized slope of each feature. */
 	readonly slopes: readonly number[];
-	/** By feature: the diagonal of the inverse correlation matrix. */
+	/** The variance inflation factors: the diagonal of the inverse correlation matrix. */
 	readonly inflations: readonly number[];
 	/** The slopes times the correlations with the target. */
 	readonly explained: number;
@@ -55,7 +55,7 @@ export function exactTable(regression: Regression, opened: Opened): object {
 	const last = features.length;
 	const scale = (i: number) => rangeOf(all[i]!).halfWidth * Math.sqrt(squares[i]!);
 	const padded = (i: number) => (squares[i]! > 0 ? padding / squares[i]! : 0);
-	// What the ridge and the padding take from the slopes is left unexplained.
+	// Shrinkage of the slopes by the ridge and the padding leaves some variance unexplained.
 	const shrunk = slopes.reduce((sum, slope, i) => sum + (ridge + padded(i)) * slope ** 2, padded(last));
 	const unexplained = Math.max(0, 1 - solution.explained - shrunk);
 	const freedom = records - 1 - varies.slice(0, last).filter(Boolean).length;

@@ -108,7 +108,10 @@ export const quantiles: Program<Choice> = {
 	},
 };
 
-/** Whether the opened quantiles span so few cells that the grid blurs their differences. 0 stands for a withheld one. */
+/**
+ * Whether the opened quantiles span so few cells that the grid blurs their differences. 0 marks a withheld
+ * quantile.
+ */
 function areCrowded(cells: readonly bigint[]): boolean {
 	const shown = cells.map(Number).filter((cell) => cell > 0);
 	return shown.length > 1 && Math.max(...shown) - Math.min(...shown) < MIN_SPAN;

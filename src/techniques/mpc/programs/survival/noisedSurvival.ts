@@ -7,7 +7,7 @@ const MIN_DEVIATIONS = 5;
 const MAX_AMBIGUITY = 0.02;
 
 export interface NoisedCurves {
-	/** By group and interval; null from where too few records are left against the noise. */
+	/** The values by group and interval; null once too few records remain relative to the noise. */
 	readonly values: readonly (Spread | null)[];
 	/** Whether the unknown order of events and censorings within intervals may matter. */
 	readonly isAmbiguous: boolean;

@@ -36,9 +36,10 @@ export function groupsOf({ by }: SurvivalChoice): readonly string[] {
 }
 
 /**
- * By group, kind and cell, how many of an organization's records end there. The kinds are events, censorings at the end of
- * a cell, and censorings inside it. A noised job has no third kind: it moves those to the nearer end, which is the
- * actuarial estimate on average. Records that are observed beyond the last time are censored there.
+ * Counts an organization's records that end in each group, kind and cell. The kinds are events, censorings at
+ * the end of a cell, and censorings inside it. A noised job has no third kind: it moves those to the nearer
+ * end, which is the actuarial estimate on average. Records that are observed beyond the last time are
+ * censored there.
  */
 export function localEnds(choice: SurvivalChoice, records: QueryRecords, isNoised: boolean): Float64Array {
 	const { parts, cells } = gridOf(choice, isNoised);

@@ -22,7 +22,8 @@ export function areShorter(x: Numbers, n: number, bound: number): Bits {
 	// A square has two bits fewer than twice those of its signed root, and a sum of squares has a sign again.
 	const spareBits = Math.floor((SIGNED_BITS + 1 - Math.log2(n)) / 2) - bits;
 	if (spareBits >= 0) return compareLengths(x, n, bound, CHECKED_BITS + guard, guard);
-	// The squares have no room for so many bits until the huge rows are gone. Their own squared length is rounded to 2^12.
+	// The squares cannot hold this many bits until the huge rows are removed. The squared length of those rows
+	// is rounded to 2^12.
 	const areModerate = compareLengths(x, n, HUGE_LENGTH, CHECKED_BITS + guard + spareBits, -12);
 	const moderate = shortRows(x, areModerate, 2 * HUGE_LENGTH);
 	return areModerate.times(compareLengths(moderate, n, bound, CHECKED_BITS + guard, guard));

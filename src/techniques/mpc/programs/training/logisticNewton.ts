@@ -1,8 +1,10 @@
 /**
- * Logistic regression under MPC by Newton's method, or iteratively reweighted least squares, from a model of zeros.
+ * Logistic regression under MPC by Newton's method (iteratively reweighted least squares), starting from
+ * zeros.
  *
- * Masks are sized for bounded coefficients and scores, and separable records drive both past any bound. So a step is
- * taken only if it stays within them; otherwise the model stays as it is, and the fit has not converged.
+ * Masks are sized for bounded coefficients and scores, and separable records drive both past any bound. A
+ * step is therefore taken only if it stays within the bounds. Otherwise the model is unchanged, and the fit
+ * has not converged.
  */
 import { type Bits, isAtLeast, isEqual, isLess } from "../../arithmetic/comparison.ts";
 import { LinearSystem, MATRIX_BITS } from "../../arithmetic/linearSystem.ts";
@@ -26,7 +28,7 @@ const MAX_LAST_CHANGE = 1 / 16;
 const MIN_WEIGHT = 2 ** -19;
 
 export interface NewtonFit {
-	/** Of the features in [-1, 1], and then the intercept. */
+	/** The coefficients of the features scaled to [-1, 1], followed by the intercept. */
 	readonly coefficients: Numbers;
 	readonly isConverged: Bits;
 	/** A coefficient's variance is its spread times the square of its factor. */

@@ -10,9 +10,9 @@ import { sharedFeatures } from "./trainingRecords.ts";
 export const FINE_BITS = 16;
 
 export interface FineRows {
-	/** By rows, each with its bit of `exists` at the end, for the intercept. */
+	/** The rows, each ending with its `exists` bit for the intercept. */
 	readonly features: Numbers;
-	/** By row: 1 for a record, 0 for padding. */
+	/** One bit per row: 1 for a record, 0 for padding. */
 	readonly exists: Bits;
 }
 

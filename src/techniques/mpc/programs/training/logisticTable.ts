@@ -16,7 +16,10 @@ const MAX_ATTENUATION = 0.01;
 
 /** The model that is reported in the columns' own units. */
 interface Estimates {
-	/** Of the features in [-1, 1], and then the intercept; null where there is no estimate. */
+	/**
+	 * The coefficients of the features scaled to [-1, 1], followed by the intercept; null if there is no
+	 * estimate.
+	 */
 	readonly values: readonly (number | null)[];
 	readonly standardErrors?: readonly number[];
 	readonly warnings: readonly (AnswerWarning | false)[];

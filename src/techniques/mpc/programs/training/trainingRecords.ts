@@ -197,8 +197,8 @@ export function revealedByTraining(choice: TrainingChoice): Revealed[] {
 }
 
 /**
- * The rows of each batch that a training reaches, as indices into {@link SharedRows}. Every row is in exactly one batch,
- * so the sizes of batches may differ by one row per site.
+ * Returns the rows of each batch that training reaches, as indices into {@link SharedRows}. Every row is in
+ * exactly one batch, so batch sizes may differ by one row per participant.
  */
 export function batchRows(
 	sites: number,

@@ -10,7 +10,7 @@ import { checked } from "./checked.ts";
 import { sumMetrics } from "./metricSums.ts";
 import type { SharedRule } from "./sharedRule.ts";
 
-/** Of a value, sign included. */
+/** The width of a value, including its sign. */
 const VALUE_BITS = 10;
 const LARGEST = 2 ** (VALUE_BITS - 1) - 1;
 const RANGE = { least: BigInt(-LARGEST - 1), largest: BigInt(LARGEST) };
