@@ -14,8 +14,8 @@ import { BETWEEN_KEY_COLUMNS } from "../../src/data/features/keyColumns.ts";
 import type { KeyForms } from "../../src/data/keys/keyForms.ts";
 import { expectedRecall } from "../../src/techniques/psi/defaultPasses.ts";
 import { writeCommonRecords } from "../../src/techniques/psi/lists/commonRecords.ts";
+import { PlaceBits } from "../../src/techniques/psi/lists/indexSet.ts";
 import { hashesFrom, listKeys } from "../../src/techniques/psi/lists/keyList.ts";
-import { PlaceBits } from "../../src/techniques/psi/lists/placeBits.ts";
 import { type PsiJob, withDerivedPasses } from "../../src/techniques/psi/specification.ts";
 
 const JOB_FILE = "configs/jobs/psi-multi-pass.yaml";

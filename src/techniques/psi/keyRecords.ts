@@ -12,7 +12,7 @@ import { HASH_BYTES, hashKey } from "../../../crypto/psi/keyHash.ts";
 import { tableBytes } from "../../../crypto/psi/keyValueStore.ts";
 import { AS_WRITTEN } from "../../data/keys/fields.ts";
 import { normalizedKey, type SingleKeyForms } from "../../data/keys/keyForms.ts";
-import { PlaceBits } from "./lists/placeBits.ts";
+import { PlaceBits } from "./lists/indexSet.ts";
 
 /** The memory per local record during a comparison: its key, hashes, blinded keys, values and sums. */
 const BYTES_PER_RECORD = 300;

@@ -9,7 +9,7 @@ import { circuitsOf } from "../../../src/techniques/mpc/plan.ts";
 import { NOISE } from "../../../src/techniques/mpc/stageCircuit.ts";
 import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
 import type { CountNoise } from "../../../src/techniques/psi/countNoise.ts";
-import { PlaceBits } from "../../../src/techniques/psi/lists/placeBits.ts";
+import { PlaceBits } from "../../../src/techniques/psi/lists/indexSet.ts";
 import { stepsOf } from "../../../src/techniques/psi/specification.ts";
 import { psiWorkerTasks } from "../../../src/techniques/psi/workerTasks.ts";
 

@@ -5,9 +5,9 @@ import { hashKey } from "../../../../crypto/psi/keyHash.ts";
 import { csvLine } from "../../../csv.ts";
 import { comparedKeys, shownKey } from "../../../data/keys/keyForms.ts";
 import { passOf } from "../../../data/keys/passes.ts";
+import { PlaceBits } from "./indexSet.ts";
 import { type KeyHashing, listedPairs, recordsByIndex } from "./keyList.ts";
 import { Partitions, wordsOf } from "./partitions.ts";
-import { PlaceBits } from "./placeBits.ts";
 import { SortedLines } from "./sortedLines.ts";
 
 /** The number of hash words that suffice to distinguish all keys. */

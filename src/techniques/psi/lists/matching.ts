@@ -1,8 +1,8 @@
 /** Matches two lists of tags that are too large for memory, by a partitioned sort-merge join. */
 import { join } from "node:path";
 import { TAG_BYTES } from "../../../../crypto/psi/commonTags.ts";
+import { PlaceBits } from "./indexSet.ts";
 import { compared, Partitions, wordsOf } from "./partitions.ts";
-import { PlaceBits } from "./placeBits.ts";
 
 const TAG_WORDS = TAG_BYTES / 4;
 type Chunks = AsyncIterable<Uint8Array>;

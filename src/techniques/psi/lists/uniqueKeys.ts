@@ -2,7 +2,7 @@
 import { hashKey } from "../../../../crypto/psi/keyHash.ts";
 import type { Reading } from "../../../data/keys/fields.ts";
 import { wordsOf } from "../lists/partitions.ts";
-import { PlaceBits } from "../lists/placeBits.ts";
+import { PlaceBits } from "./indexSet.ts";
 
 /** Records that are equal in all normalized fields count as one person. */
 export class UniqueKeys {

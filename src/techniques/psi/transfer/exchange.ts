@@ -16,7 +16,7 @@ import {
 	type SenderSide,
 } from "../../../../crypto/psi/transfer/obliviousFunction.ts";
 import { VALUE_WORDS } from "../../../../crypto/psi/transfer/rowHash.ts";
-import { PlaceBits } from "../lists/placeBits.ts";
+import { PlaceBits } from "../lists/indexSet.ts";
 import { TRANSFER_LISTS, type TransferList } from "./lists.ts";
 import type { TransferWorkerTasks } from "./workerTasks.ts";
 

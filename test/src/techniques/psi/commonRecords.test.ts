@@ -6,8 +6,8 @@ import { afterAll, expect, it, vi } from "vitest";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { comparedKeysSchema } from "../../../../src/data/keys/keyForms.ts";
 import { writeCommonRecords } from "../../../../src/techniques/psi/lists/commonRecords.ts";
+import { PlaceBits } from "../../../../src/techniques/psi/lists/indexSet.ts";
 import { listKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
-import { PlaceBits } from "../../../../src/techniques/psi/lists/placeBits.ts";
 
 /** By name: entries that were announced, and that came. */
 const lists = vi.hoisted(() => new Map<string, { expected: number; added: number }>());

@@ -16,10 +16,10 @@ import {
 } from "../../../../src/data/keys/keyForms.ts";
 import { ChunkFile, chunksOf } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import { commonRecords, writeCommonRecords } from "../../../../src/techniques/psi/lists/commonRecords.ts";
+import { PlaceBits } from "../../../../src/techniques/psi/lists/indexSet.ts";
 import { hashesFrom, listKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { matchedIndices, sortedTags } from "../../../../src/techniques/psi/lists/matching.ts";
 import { Partitions } from "../../../../src/techniques/psi/lists/partitions.ts";
-import { PlaceBits } from "../../../../src/techniques/psi/lists/placeBits.ts";
 
 let directory: string;
 beforeAll(async () => {
