@@ -14,7 +14,7 @@ import { BETWEEN_KEY_COLUMNS } from "../../src/data/features/keyColumns.ts";
 import type { KeyForms } from "../../src/data/keys/keyForms.ts";
 import { expectedRecall } from "../../src/techniques/psi/defaultPasses.ts";
 import { writeCommonRecords } from "../../src/techniques/psi/lists/commonRecords.ts";
-import { PlaceBits } from "../../src/techniques/psi/lists/indexSet.ts";
+import { IndexSet } from "../../src/techniques/psi/lists/indexSet.ts";
 import { hashesFrom, listKeys } from "../../src/techniques/psi/lists/keyList.ts";
 import { type PsiJob, withDerivedPasses } from "../../src/techniques/psi/specification.ts";
 
@@ -111,7 +111,7 @@ export async function linkedLists(
 		const hashes = await Promise.all(keys.map((own, side) => listedHashes(own, sideOf(side))));
 		const lists = keys.map((own, side) => {
 			const others = new Set(hashes[1 - side]);
-			const common = new PlaceBits(hashes[side]!.length);
+			const common = new IndexSet(hashes[side]!.length);
 			for (const [place, hash] of hashes[side]!.entries()) if (others.has(hash)) common.add(place);
 			return writtenList(own, sideOf(side), common);
 		});
@@ -140,7 +140,7 @@ async function listedHashes(keys: string[], side: Side): Promise<string[]> {
 	);
 }
 
-async function writtenList(keys: string[], side: Side, common: PlaceBits): Promise<MatchList> {
+async function writtenList(keys: string[], side: Side, common: IndexSet): Promise<MatchList> {
 	const path = join(side.directory, "list.csv");
 	await writeCommonRecords(inOneBlock(keys), { ...side, records: keys.length, common: common.bytes, path });
 	const list: MatchList = new Map();

@@ -9,7 +9,7 @@ import type { ValidationRules } from "../../protocols/aggregation/configuration/
 import type { PeerId } from "../../protocols/contract.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { mean, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
-import { leastSurvivors } from "../../src/techniques/training/selection/cohort.ts";
+import { minSafeSurvivors } from "../../src/techniques/training/selection/cohort.ts";
 import { type ReleasedSum, sumInOneProcess } from "../aggregation/sumInOneProcess.ts";
 
 const MODULUS_BITS = 24;
@@ -112,7 +112,7 @@ export class ProtocolRounds {
 			rules: {
 				round: this.#round,
 				selected: asked.map((index) => this.#peers[index]!),
-				minimumSurvivors: leastSurvivors(this.#attackers),
+				minimumSurvivors: minSafeSurvivors(this.#attackers),
 				length: this.#length,
 				modulusBits: MODULUS_BITS,
 				cohort: { graph: "complete" },

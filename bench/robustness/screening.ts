@@ -3,7 +3,7 @@ import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { ValidationRules } from "../../protocols/aggregation/configuration/validationRules.ts";
 import type { PeerId } from "../../protocols/contract.ts";
-import { leastSurvivors } from "../../src/techniques/training/selection/cohort.ts";
+import { minSafeSurvivors } from "../../src/techniques/training/selection/cohort.ts";
 import { encodeSumMessage } from "../aggregation/secaggSetting.ts";
 import { sumInOneProcess } from "../aggregation/sumInOneProcess.ts";
 import type { Bench, Table } from "../bench.ts";
@@ -61,7 +61,7 @@ function measure(members: number, length: number, rules: ValidationRules | undef
 		corruption: attackersOf(members),
 		rules: {
 			round: 0,
-			minimumSurvivors: leastSurvivors(attackersOf(members)),
+			minimumSurvivors: minSafeSurvivors(attackersOf(members)),
 			length,
 			modulusBits: 32,
 			cohort: { graph: "complete" },

@@ -3,7 +3,7 @@
  * rules.
  */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { MAX_SCREENINGS } from "../../src/techniques/training/robustness/leakageBound.ts";
+import { MAX_VALIDATIONS } from "../../src/techniques/training/robustness/leakageBound.ts";
 import {
 	historyWithJoined,
 	type ParticipantRecord,
@@ -74,7 +74,7 @@ export class RoundRules {
 	 */
 	get mostSessions(): number | undefined {
 		const rules = this.#screening;
-		return rules !== undefined && revealsProjections(rules) ? MAX_SCREENINGS : undefined;
+		return rules !== undefined && revealsProjections(rules) ? MAX_VALIDATIONS : undefined;
 	}
 
 	/** Returns the participants invited to contribute in an iteration, sorted. */

@@ -6,7 +6,7 @@ import { confirmationsFor, thresholdOf } from "../../protocols/threshold/plan.ts
 import { largestNoiseMultiplier, planNoiseShares } from "../../src/privacy/noiseShares.ts";
 import { committeeSize } from "../../src/techniques/mpc/committee.ts";
 import { requireBreakdown } from "../../src/techniques/training/robustness/breakdown.ts";
-import { leastSurvivors, requireSafeCohort } from "../../src/techniques/training/selection/cohort.ts";
+import { minSafeSurvivors, requireSafeCohort } from "../../src/techniques/training/selection/cohort.ts";
 import { charter, organizations } from "../node/jobs/judging.ts";
 import { above, below } from "./edges.ts";
 
@@ -66,7 +66,7 @@ describe("a charter", () => {
 
 describe("secure aggregation", () => {
 	it("opens a sum with two honest inputs, and at least as many honest as corrupt ones", () => {
-		expect([0, 1, 2, 3, 20].map(leastSurvivors)).toEqual([2, 3, 4, 6, 40]);
+		expect([0, 1, 2, 3, 20].map(minSafeSurvivors)).toEqual([2, 3, 4, 6, 40]);
 		const cohort = (contributors: number, minimumSurvivors: number) => () =>
 			requireSafeCohort({ contributors, minimumSurvivors, corruption: 20 });
 		expect(cohort(40, 40)).not.toThrow();

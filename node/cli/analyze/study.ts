@@ -32,7 +32,7 @@ import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { readSpecification } from "../../../src/jobs/specification.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
-import { leastSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
+import { minSafeSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import { loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";
@@ -130,7 +130,7 @@ function participationOf(job: SimulatedJob, { sites, corrupt }: StudyOptions): P
 	const rules = rulesSchema.parse({});
 	const corruption = corrupt ?? Math.floor(rules.assumedCorruptFraction * sites);
 	const asked = job.aggregation.minimumSurvivors ?? Math.ceil(rules.minimumSurvivorFraction * sites);
-	const minimumSurvivors = Math.max(leastSurvivors(corruption), asked);
+	const minimumSurvivors = Math.max(minSafeSurvivors(corruption), asked);
 	if (minimumSurvivors <= sites) return { participants: sites, corruption, minimumSurvivors };
 	throw misuse(
 		`With ${corruption} corrupt, ${job.name} needs ${minimumSurvivors} organizations in each aggregate. Increase --sites.`,

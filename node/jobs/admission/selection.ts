@@ -24,8 +24,8 @@ import { REPORT_BYTES } from "../../../src/techniques/training/plan/lossReports.
 import {
 	contributorsOf,
 	invitedOf,
-	leastSurvivors,
 	MIN_ADDING,
+	minSafeSurvivors,
 	requireSafeCohort,
 } from "../../../src/techniques/training/selection/cohort.ts";
 import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
@@ -72,7 +72,7 @@ export function requireSafeChoice(spec: ResolvedSpecification, charter: Charter)
 	const asked = contributors(charter.members.length);
 	requireSafeCohort({
 		// A Poisson sample has no fixed size, and always invites at least the minimum number of survivors.
-		contributors: selection?.strategy === "poisson" ? Math.max(asked, leastSurvivors(corruption)) : asked,
+		contributors: selection?.strategy === "poisson" ? Math.max(asked, minSafeSurvivors(corruption)) : asked,
 		corruption,
 		minimumSurvivors: charterMinimumOf(spec, charter, charter.members.length),
 	});
@@ -94,7 +94,7 @@ export function participationOf(
 	const tree = cohortTreeOf(spec, charter, participants);
 	if (tree !== undefined) return cohortParticipation(tree, charter, participants);
 	const corruption = Math.min(corruptionOf(charter), participants);
-	const least = leastSurvivors(corruption);
+	const least = minSafeSurvivors(corruption);
 	const asked = spec.aggregation.minimumSurvivors ?? charterMinimumOf(spec, charter, participants);
 	// A job that started under a lower minimum continues with the current one. {@link requireSafeChoice}
 	// refuses new jobs that ask for less.

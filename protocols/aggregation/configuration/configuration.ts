@@ -6,7 +6,7 @@ import { isModulusBits, type ModulusBits } from "../../../crypto/masking/ringPac
 import { largestProjectedNorm } from "../../../crypto/masking/signProjection.ts";
 import { isPeerId, type SigningKey } from "../../../crypto/primitives/identity.ts";
 import { MIN_PROJECTED_COORDINATES } from "../../../src/techniques/training/robustness/leakageBound.ts";
-import { leastSurvivors, MIN_HONEST } from "../../../src/techniques/training/selection/cohort.ts";
+import { MIN_HONEST, minSafeSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import type { PeerId, RandomBytes } from "../../contract.ts";
 import { type Electorate, quorum } from "../../decision/index.ts";
 import type { BufferRules, IdleSeats } from "../cohort/admission.ts";
@@ -153,7 +153,7 @@ export function checkConfig(config: AggregationConfig): void {
 	// ones. The corrupt members must be unable to reconstruct secrets or to isolate a single honest input. On a
 	// ring, the graph parameters ensure the former.
 	const { corruption } = electorate;
-	const least = cohort.graph === "complete" ? leastSurvivors(corruption) : corruption + MIN_HONEST;
+	const least = cohort.graph === "complete" ? minSafeSurvivors(corruption) : corruption + MIN_HONEST;
 	if (!Number.isInteger(minimumSurvivors) || minimumSurvivors < least || minimumSurvivors > n) {
 		refuse(
 			`minimumSurvivors must be ${least} to ${n} where ${corruption} may be corrupt, not ${minimumSurvivors}`,

@@ -7,7 +7,7 @@ import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { leastSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
+import { minSafeSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import type { Electorate } from "../../decision/index.ts";
 import { hashBytes, peerId } from "../../wire.ts";
 import { type ChangeRequest, changeRequestSchema } from "./changeRequest.ts";
@@ -72,7 +72,7 @@ export function electorateOf(charter: Charter): Electorate {
 /** Survivors that a round with this many participants needs: the charter's fraction, and never too few to be safe. */
 export function minimumSurvivorsOf(charter: Charter, participants: number): number {
 	const fraction = Math.ceil(charter.rules.minimumSurvivorFraction * participants - 1e-9);
-	return Math.max(leastSurvivors(corruptionOf(charter)), fraction);
+	return Math.max(minSafeSurvivors(corruptionOf(charter)), fraction);
 }
 
 export function memberOf(charter: Charter, peer: PeerId): Member | undefined {

@@ -12,7 +12,7 @@ import { HASH_BYTES, hashKey } from "../../../crypto/psi/keyHash.ts";
 import { tableBytes } from "../../../crypto/psi/keyValueStore.ts";
 import { AS_WRITTEN } from "../../data/keys/fields.ts";
 import { normalizedKey, type SingleKeyForms } from "../../data/keys/keyForms.ts";
-import { PlaceBits } from "./lists/indexSet.ts";
+import { IndexSet } from "./lists/indexSet.ts";
 
 /** The memory per local record during a comparison: its key, hashes, blinded keys, values and sums. */
 const BYTES_PER_RECORD = 300;
@@ -110,12 +110,12 @@ export function requireAllFound(list: Uint8Array, found: number): void {
 }
 
 /**
- * Returns the indices of the local keys that are in the intersection, as the bytes of a `PlaceBits`.
+ * Returns the indices of the local keys that are in the intersection, as the bytes of an `IndexSet`.
  * @param hashes of the local keys
  */
 export function commonPlaces(list: Uint8Array, hashes: Uint8Array): Uint8Array {
 	const { own, others } = tagsFor(list, namesOf(hashes));
-	const places = new PlaceBits(own.length / TAG_BYTES);
+	const places = new IndexSet(own.length / TAG_BYTES);
 	for (const place of commonTags(own, others)) places.add(place);
 	return places.bytes;
 }

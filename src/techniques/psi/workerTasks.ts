@@ -54,7 +54,7 @@ export interface PsiWorkerTasks {
 	confirm(job: Job, task: ReceivedAnswer): Promise<LocalOutcome<Uint8Array>>;
 	/** Writes the other party's tags in sorted order, which hides their keys. */
 	sort(job: Job, files: TagFiles): Promise<LocalOutcome<null>>;
-	/** Returns the indices of the matching local keys, as the bytes of a `PlaceBits`. */
+	/** Returns the indices of the matching local keys, as the bytes of an `IndexSet`. */
 	match(job: Job, files: TagFiles): Promise<LocalOutcome<Uint8Array>>;
 }
 

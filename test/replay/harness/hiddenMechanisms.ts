@@ -9,7 +9,7 @@ import { circuitsOf } from "../../../src/techniques/mpc/plan.ts";
 import { NOISE } from "../../../src/techniques/mpc/stageCircuit.ts";
 import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
 import type { CountNoise } from "../../../src/techniques/psi/countNoise.ts";
-import { PlaceBits } from "../../../src/techniques/psi/lists/indexSet.ts";
+import { IndexSet } from "../../../src/techniques/psi/lists/indexSet.ts";
 import { stepsOf } from "../../../src/techniques/psi/specification.ts";
 import { psiWorkerTasks } from "../../../src/techniques/psi/workerTasks.ts";
 
@@ -82,7 +82,7 @@ function declareCountNoise(): void {
 		return {
 			result: runMechanism(
 				{ name: INTERSECTION_SIZE, sensitivity: stepsOf(job.spec), norm: "l2", parameter: sigma },
-				() => [new PlaceBits(matches).count],
+				() => [new IndexSet(matches).count],
 				() => matches,
 			),
 		};

@@ -4,7 +4,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { type Learned, type ManyOutput, standingIn } from "../../../../protocols/psi/many/index.ts";
 import { requireAllFound } from "../../../../src/techniques/psi/keyRecords.ts";
-import { PlaceBits } from "../../../../src/techniques/psi/lists/indexSet.ts";
+import { IndexSet } from "../../../../src/techniques/psi/lists/indexSet.ts";
 import { hashesFrom } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
 import type { PsiJob } from "../../../../src/techniques/psi/specification.ts";
@@ -189,7 +189,7 @@ class PsiOfManyRun extends ChannelRun {
 		const places = await site.onKeys(this.job, "commonPlaces", common, await this.#hash());
 		// Check only in this case. Otherwise a failure would leak an answer to a malicious submitter that lists
 		// guessed keys.
-		if (this.#isOutdated && this.#atLeast === undefined) requireAllFound(common, new PlaceBits(places).count);
+		if (this.#isOutdated && this.#atLeast === undefined) requireAllFound(common, new IndexSet(places).count);
 		// With a threshold, the hashes are still needed while the other parties look up their keys.
 		if (this.#atLeast === undefined) this.#hashes = undefined;
 		return (await this.#keys.learn(this.job, this.#setting, places)).learned;

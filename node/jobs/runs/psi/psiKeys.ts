@@ -11,7 +11,7 @@ import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { MAX_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
 import type { PsiPlan } from "../../../../src/techniques/psi/countNoise.ts";
 import type { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
-import { PlaceBits } from "../../../../src/techniques/psi/lists/indexSet.ts";
+import { IndexSet } from "../../../../src/techniques/psi/lists/indexSet.ts";
 import { hashesFrom, type KeyHashing } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { type PsiJob, publishedContext } from "../../../../src/techniques/psi/specification.ts";
 import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
@@ -111,7 +111,7 @@ export class PsiKeys {
 
 	/**
 	 * Produces the local result.
-	 * @param common the indices of the matching keys, as {@link PlaceBits}
+	 * @param common the indices of the matching keys, as {@link IndexSet}
 	 */
 	async learn(
 		job: ChargedJob,
@@ -122,7 +122,7 @@ export class PsiKeys {
 		const { added, records, unreadable, ambiguous } = await (listed as Promise<ListedHere>);
 		if (countsOnly) {
 			const noise = job.plan.planned as PsiPlan;
-			const matches = new PlaceBits(common).count - added - (noise?.reach ?? 0);
+			const matches = new IndexSet(common).count - added - (noise?.reach ?? 0);
 			return { kind: "listed", learned: { matches, unreadable } };
 		}
 		await mkdir(dirname(path), { recursive: true, mode: 0o700 });

@@ -20,9 +20,9 @@ import {
 } from "../../../../protocols/mpc/index.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import {
-	placesFor,
+	participantOrderFor,
 	type SharedPlan,
-	withoutSites,
+	withoutParticipants,
 } from "../../../../src/techniques/training/plan/sharedRounds.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
@@ -187,7 +187,7 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 			placesIn: (round, from, trial) => {
 				const again = trial === 0 ? [] : [trial];
 				const draw = hashFields("althing/round-draw/1", seed, round, from, ...again);
-				return placesFor(onShares, left, draw, trial === 0);
+				return participantOrderFor(onShares, left, draw, trial === 0);
 			},
 			computing: onShares.shape.parties,
 			threshold: onShares.threshold,
@@ -263,9 +263,12 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 	}
 }
 
-function planIfPossible(plan: SharedPlan, gone: Parameters<typeof withoutSites>[1]): SharedPlan | undefined {
+function planIfPossible(
+	plan: SharedPlan,
+	gone: Parameters<typeof withoutParticipants>[1],
+): SharedPlan | undefined {
 	try {
-		return withoutSites(plan, gone);
+		return withoutParticipants(plan, gone);
 	} catch (error) {
 		if (error instanceof AlthingError) return undefined;
 		throw error;

@@ -5,7 +5,7 @@ import { hashKey } from "../../../../crypto/psi/keyHash.ts";
 import { csvLine } from "../../../csv.ts";
 import { comparedKeys, shownKey } from "../../../data/keys/keyForms.ts";
 import { passOf } from "../../../data/keys/passes.ts";
-import { PlaceBits } from "./indexSet.ts";
+import { IndexSet } from "./indexSet.ts";
 import { type KeyHashing, listedPairs, recordsByIndex } from "./keyList.ts";
 import { Partitions, wordsOf } from "./partitions.ts";
 import { SortedLines } from "./sortedLines.ts";
@@ -27,7 +27,7 @@ export interface CommonRecord {
  * Yields the records of the intersection, ordered by key hash, so both organizations get the same order.
  * @param directory of the key list
  */
-export async function* commonRecords(directory: string, common: PlaceBits): AsyncIterable<CommonRecord> {
+export async function* commonRecords(directory: string, common: IndexSet): AsyncIterable<CommonRecord> {
 	const ordered = new Partitions(join(directory, "common"), {
 		words: SORTED_WORDS + 1,
 		sortedWords: SORTED_WORDS,
@@ -67,7 +67,7 @@ export interface CommonFileRequest extends KeyHashing {
 	readonly directory: string;
 	/** Records that the list was made of. */
 	readonly records: number;
-	/** The intersection, as the bytes of a {@link PlaceBits}. */
+	/** The intersection, as the bytes of an {@link IndexSet}. */
 	readonly common: Uint8Array;
 	/** The output file, which is replaced durably. */
 	readonly path: string;
@@ -88,13 +88,13 @@ export async function writeCommonRecords(
 	const unit = Math.floor(2 ** 32 / Math.max(1, all));
 	let matches = 0;
 	let records = 0;
-	for await (const { match, record, hash } of commonRecords(directory, new PlaceBits(common))) {
+	for await (const { match, record, hash } of commonRecords(directory, new IndexSet(common))) {
 		byRecord.add(Uint32Array.of(record * unit, record, match, hash[0] as number));
 		matches = match + 1;
 	}
 	const lines = new SortedLines(join(directory, "lines"), matches);
 	const wanted = wantedRecords(byRecord);
-	const listed = new PlaceBits(matches);
+	const listed = new IndexSet(matches);
 	const hasPasses = forms.passes !== undefined;
 	let next = wanted.next();
 	let before = 0;

@@ -1,5 +1,5 @@
 /** A bit set over the indices of a list, which holds the result of a comparison. */
-export class PlaceBits {
+export class IndexSet {
 	/** The lowest bit of the first byte is the first place's. */
 	readonly bytes: Uint8Array;
 

@@ -1,7 +1,7 @@
 /** Matches two lists of tags that are too large for memory, by a partitioned sort-merge join. */
 import { join } from "node:path";
 import { TAG_BYTES } from "../../../../crypto/psi/commonTags.ts";
-import { PlaceBits } from "./indexSet.ts";
+import { IndexSet } from "./indexSet.ts";
 import { compared, Partitions, wordsOf } from "./partitions.ts";
 
 const TAG_WORDS = TAG_BYTES / 4;
@@ -18,7 +18,7 @@ export async function matchedIndices(
 	own: Chunks,
 	others: Chunks,
 	{ directory, keys }: { readonly directory: string; readonly keys: number },
-): Promise<PlaceBits> {
+): Promise<IndexSet> {
 	const size = { sortedWords: TAG_WORDS, expected: keys };
 	const ownParts = new Partitions(join(directory, "own"), { words: TAG_WORDS + 1, ...size });
 	const otherParts = new Partitions(join(directory, "others"), { words: TAG_WORDS, ...size });
@@ -33,7 +33,7 @@ export async function matchedIndices(
 		}
 	}
 	await addAll(otherParts, others);
-	const matched = new PlaceBits(place);
+	const matched = new IndexSet(place);
 	const beside = otherParts.parts();
 	for (const a of ownParts.parts()) {
 		const b = beside.next().value as typeof a;

@@ -2,19 +2,19 @@
 import { hashKey } from "../../../../crypto/psi/keyHash.ts";
 import type { Reading } from "../../../data/keys/fields.ts";
 import { wordsOf } from "../lists/partitions.ts";
-import { PlaceBits } from "./indexSet.ts";
+import { IndexSet } from "./indexSet.ts";
 
 /** Records that are equal in all normalized fields count as one person. */
 export class UniqueKeys {
 	readonly #context: Uint8Array;
 	/** A 32-bit hash of each record's fields. */
 	readonly #persons: Uint32Array;
-	readonly #withKey: PlaceBits;
+	readonly #withKey: IndexSet;
 
 	constructor(context: Uint8Array, maximumRecords: number) {
 		this.#context = context;
 		this.#persons = new Uint32Array(maximumRecords);
-		this.#withKey = new PlaceBits(maximumRecords);
+		this.#withKey = new IndexSet(maximumRecords);
 	}
 
 	add(record: number, readings: readonly Reading[]): void {

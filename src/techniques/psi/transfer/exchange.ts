@@ -16,7 +16,7 @@ import {
 	type SenderSide,
 } from "../../../../crypto/psi/transfer/obliviousFunction.ts";
 import { VALUE_WORDS } from "../../../../crypto/psi/transfer/rowHash.ts";
-import { PlaceBits } from "../lists/indexSet.ts";
+import { IndexSet } from "../lists/indexSet.ts";
 import { TRANSFER_LISTS, type TransferList } from "./lists.ts";
 import type { TransferWorkerTasks } from "./workerTasks.ts";
 
@@ -41,12 +41,12 @@ export interface TransferExchange {
 	 */
 	match(): Promise<number>;
 	/** The indices of the local keys that are known to match. */
-	readonly common: PlaceBits;
+	readonly common: IndexSet;
 }
 
 /** The receiver, which puts at most one key in each bin and computes the intersection. */
 export class ReceiverExchange implements TransferExchange {
-	readonly common: PlaceBits;
+	readonly common: IndexSet;
 	readonly #id: Uint8Array;
 	readonly #hashes: Uint32Array;
 	readonly #table: Int32Array;
@@ -63,7 +63,7 @@ export class ReceiverExchange implements TransferExchange {
 		this.#hashes = hashes;
 		this.#table = table;
 		this.#workers = workers;
-		this.common = new PlaceBits(hashes.length / HASH_WORDS);
+		this.common = new IndexSet(hashes.length / HASH_WORDS);
 		this.#values = sharedWords((hashes.length / HASH_WORDS) * VALUE_WORDS);
 	}
 
@@ -124,7 +124,7 @@ export class ReceiverExchange implements TransferExchange {
  * The sender, which holds the OPRF of every bin and learns the intersection only from the receiver's claims.
  */
 export class SenderExchange implements TransferExchange {
-	readonly common: PlaceBits;
+	readonly common: IndexSet;
 	readonly #id: Uint8Array;
 	readonly #hashes: Uint32Array;
 	readonly #workers: TransferWorkers;
@@ -140,7 +140,7 @@ export class SenderExchange implements TransferExchange {
 		this.#id = id;
 		this.#hashes = hashes;
 		this.#workers = workers;
-		this.common = new PlaceBits(hashes.length / HASH_WORDS);
+		this.common = new IndexSet(hashes.length / HASH_WORDS);
 		this.#values = sharedWords((hashes.length / HASH_WORDS) * CHOICES * VALUE_WORDS);
 	}
 

@@ -4,14 +4,14 @@ import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { binCount, HASH_WORDS } from "../../../../crypto/psi/transfer/bins.ts";
 import { COLUMNS } from "../../../../crypto/psi/transfer/obliviousFunction.ts";
 import { cpuSecondsOf } from "../../../jobs/effort.ts";
-import type { PlaceBits } from "../lists/indexSet.ts";
+import type { IndexSet } from "../lists/indexSet.ts";
 import { wordsOf } from "../lists/partitions.ts";
 import { ReceiverExchange, SenderExchange, type TransferExchange, type TransferWorkers } from "./exchange.ts";
 import { TRANSFER_LISTS, type TransferList } from "./lists.ts";
 import { shared, transferWorkerTasks } from "./workerTasks.ts";
 
 export interface Side {
-	readonly common: PlaceBits;
+	readonly common: IndexSet;
 	readonly cpuSeconds: number;
 	readonly sentBytes: number;
 }

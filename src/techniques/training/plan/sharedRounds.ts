@@ -75,7 +75,7 @@ const PUBLIC_COPIES = 2;
  * @param gone how many cheated, and how many left for other reasons
  * @throws AlthingError as {@link planSharedRounds} if too few remain for the rule
  */
-export function withoutSites(
+export function withoutParticipants(
 	plan: SharedPlan,
 	gone: { readonly cheated: number; readonly left: number },
 ): SharedPlan {
@@ -102,7 +102,7 @@ export function withoutSites(
  * computes or the round is being repeated.
  * @param draw 32 bytes that no participant could choose
  */
-export function placesFor<Peer extends string>(
+export function participantOrderFor<Peer extends string>(
 	{ shape }: SharedRounds,
 	participants: readonly Peer[],
 	draw: Uint8Array,

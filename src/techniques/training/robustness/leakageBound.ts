@@ -5,7 +5,7 @@
 import { SIGN_PROJECTIONS } from "../../../../crypto/masking/signProjection.ts";
 
 /** The number of attempts at a round that may reveal projections. If none of them yields a sum, the round is abandoned. */
-export const MAX_SCREENINGS = 3;
+export const MAX_VALIDATIONS = 3;
 /**
  * A round reveals at most an eighth of an update's dimensions. A lower ratio could reveal all of a coarsely quantized
  * update: a combination of 400 one-bit values carries about six bits.
@@ -16,4 +16,4 @@ const COORDINATES_PER_PROJECTION = 8;
 export const REVEALED_PROJECTIONS = SIGN_PROJECTIONS + 1;
 
 /** The minimum length of an update without noise in a job with `reputation`. */
-export const MIN_PROJECTED_COORDINATES = COORDINATES_PER_PROJECTION * MAX_SCREENINGS * REVEALED_PROJECTIONS;
+export const MIN_PROJECTED_COORDINATES = COORDINATES_PER_PROJECTION * MAX_VALIDATIONS * REVEALED_PROJECTIONS;

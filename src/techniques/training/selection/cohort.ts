@@ -43,12 +43,12 @@ export const MIN_HONEST = 2;
  * - f + 2, because the corrupt could subtract their inputs from a sum with one honest input;
  * - 2 f, because with fewer they would hold enough shares to reconstruct every secret.
  */
-export function leastSurvivors(corruption: number): number {
+export function minSafeSurvivors(corruption: number): number {
 	return Math.max(2 * corruption, corruption + MIN_HONEST);
 }
 
 /**
- * Refuses a cohort that is smaller than {@link leastSurvivors}.
+ * Refuses a cohort that is smaller than {@link minSafeSurvivors}.
  * @throws AlthingError `job.cohort_too_small`
  */
 export function requireSafeCohort(cohort: {
@@ -57,7 +57,7 @@ export function requireSafeCohort(cohort: {
 	readonly minimumSurvivors: number;
 }): void {
 	const { contributors, corruption, minimumSurvivors } = cohort;
-	const needed = leastSurvivors(corruption);
+	const needed = minSafeSurvivors(corruption);
 	if (contributors < needed) {
 		throw new AlthingError(
 			"job.cohort_too_small",

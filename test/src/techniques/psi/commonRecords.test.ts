@@ -6,7 +6,7 @@ import { afterAll, expect, it, vi } from "vitest";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { comparedKeysSchema } from "../../../../src/data/keys/keyForms.ts";
 import { writeCommonRecords } from "../../../../src/techniques/psi/lists/commonRecords.ts";
-import { PlaceBits } from "../../../../src/techniques/psi/lists/indexSet.ts";
+import { IndexSet } from "../../../../src/techniques/psi/lists/indexSet.ts";
 import { listKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
 
 /** By name: entries that were announced, and that came. */
@@ -41,7 +41,7 @@ it("has room for records that share keys, and for records with many", async () =
 	const told = { self: true, other: true };
 	const request = { directory, maximumRecords: 50, noise: null, place: 0, told, ...hashing };
 	const listed = await listKeys(keys(), request);
-	const common = new PlaceBits(listed.keys);
+	const common = new IndexSet(listed.keys);
 	for (let place = 0; place < listed.keys; place++) common.add(place);
 	const path = join(directory, "common.csv");
 	const found = await writeCommonRecords(keys(), {

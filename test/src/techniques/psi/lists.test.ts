@@ -16,7 +16,7 @@ import {
 } from "../../../../src/data/keys/keyForms.ts";
 import { ChunkFile, chunksOf } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import { commonRecords, writeCommonRecords } from "../../../../src/techniques/psi/lists/commonRecords.ts";
-import { PlaceBits } from "../../../../src/techniques/psi/lists/indexSet.ts";
+import { IndexSet } from "../../../../src/techniques/psi/lists/indexSet.ts";
 import { hashesFrom, listKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { matchedIndices, sortedTags } from "../../../../src/techniques/psi/lists/matching.ts";
 import { Partitions } from "../../../../src/techniques/psi/lists/partitions.ts";
@@ -47,7 +47,7 @@ it("lists keys once, in an order of its own, and finds their records again", asy
 	for (let place = 0; place < listed.keys; place++)
 		placeOf.set(hex(hashes.subarray(place * HASH_BYTES, (place + 1) * HASH_BYTES)), place);
 	expect(placeOf.size).toBe(20_000);
-	const common = new PlaceBits(listed.keys);
+	const common = new IndexSet(listed.keys);
 	const keys = [20, 30, 31, 1005].map((record) => `key${record}`);
 	const places = keys.map((key) => placeOf.get(hex(hashKey(hashing.context, key)))!);
 	expect(places).not.toEqual([...places].sort((a, b) => a - b));
@@ -87,7 +87,7 @@ it("finds a record by any of the keys that a similar name has, and counts it onc
 	const wanted = new Set(
 		comparedKeys("Katarzina Kowalska;1907-04-03", forms)!.map((key) => hex(hashKey(hashing.context, key))),
 	);
-	const common = new PlaceBits(listed.keys);
+	const common = new IndexSet(listed.keys);
 	const hashes = await hashesFrom(directory, 0, listed.keys);
 	for (let place = 0; place < listed.keys; place++)
 		if (wanted.has(hex(hashes.subarray(place * HASH_BYTES, (place + 1) * HASH_BYTES)))) common.add(place);

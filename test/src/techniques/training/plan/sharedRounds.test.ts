@@ -4,9 +4,9 @@ import { sha256 } from "../../../../../crypto/primitives/hash.ts";
 import { float32ToBytes } from "../../../../../src/learning/littleEndian.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import {
-	placesFor,
+	participantOrderFor,
 	planSharedRounds,
-	withoutSites,
+	withoutParticipants,
 } from "../../../../../src/techniques/training/plan/sharedRounds.ts";
 import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
 import { sharedInputs, sharedResult } from "../../../../../src/techniques/training/release/sharedUpdate.ts";
@@ -63,11 +63,13 @@ describe("a job whose rule is computed on shares", () => {
 		expect(usual).toMatchObject({ shape: { parties: 41 }, threshold: 20 });
 		expect(usual.bytesSent).toBeLessThan(90_000_000);
 		const peers = Array.from({ length: 100 }, (_, i) => `peer ${i}`);
-		const [first, second] = [1, 2].map((round) => placesFor(rounds, peers, sha256(Uint8Array.of(round))));
+		const [first, second] = [1, 2].map((round) =>
+			participantOrderFor(rounds, peers, sha256(Uint8Array.of(round))),
+		);
 		expect([...first!].sort()).toEqual([...peers].sort());
 		expect(first).not.toEqual(second);
 		const few = planSharedRounds(choice("multi_krum"), 500, 4, who(5));
-		expect(placesFor(few, peers.slice(0, 5), sha256(Uint8Array.of(1)))).toEqual(peers.slice(0, 5));
+		expect(participantOrderFor(few, peers.slice(0, 5), sha256(Uint8Array.of(1)))).toEqual(peers.slice(0, 5));
 	});
 
 	it("goes on without who cheated, as one attacker less, and without who left if the rule allows", () => {
@@ -78,7 +80,7 @@ describe("a job whose rule is computed on shares", () => {
 				hash: HASH,
 			}) as never;
 		const without = (rule: keyof typeof SHARED_RULES, participants: number, gone: object) =>
-			withoutSites(plan(rule, participants), { cheated: 0, left: 0, ...gone }).onShares;
+			withoutParticipants(plan(rule, participants), { cheated: 0, left: 0, ...gone }).onShares;
 		expect(without("multi_krum", 5, { cheated: 1 })).toMatchObject({
 			shape: { sites: 4, parties: 4, attackers: 0 },
 			threshold: 1,

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { selectionContradiction, selectionSchema } from "../../../../../src/jobs/keys/selectionChoice.ts";
 import {
 	contributorsOf,
-	leastSurvivors,
+	minSafeSurvivors,
 	requireSafeCohort,
 } from "../../../../../src/techniques/training/selection/cohort.ts";
 
@@ -31,7 +31,7 @@ describe("a cohort's safety", () => {
 	});
 
 	test("leaves two honest parts in every sum, and the corrupt fewer than half of the share holders", () => {
-		expect([0, 1, 2, 3, 10].map(leastSurvivors)).toEqual([2, 3, 4, 6, 20]);
+		expect([0, 1, 2, 3, 10].map(minSafeSurvivors)).toEqual([2, 3, 4, 6, 20]);
 	});
 
 	test("is refused with the number that works", () => {
