@@ -86,7 +86,7 @@ export class RoundCharges {
 		try {
 			await this.#options.budgets.charge(requests);
 		} catch (error) {
-			throw withPeoplesRound(error, round);
+			throw withOneBasedRound(error, round);
 		}
 		// A DP-SGD step on a vertical job's local model is one noise draw, even if its round is void.
 		const standing = traitsOf(spec).siteState === "standing";
@@ -104,7 +104,7 @@ export class RoundCharges {
 		try {
 			await this.#options.budgets.check(chargeRequests(job, release, `${job.jobId}/${round}/check`, 0));
 		} catch (error) {
-			throw withPeoplesRound(error, round);
+			throw withOneBasedRound(error, round);
 		}
 	}
 
@@ -174,7 +174,7 @@ export class RoundCharges {
 }
 
 /** Renumbers the round in a ledger error. The ledger counts from 0, but messages count from 1. */
-function withPeoplesRound(error: unknown, round: number): unknown {
+function withOneBasedRound(error: unknown, round: number): unknown {
 	if (!(error instanceof AlthingError)) return error;
 	const message = error.message.replace(`round ${round} of`, `round ${round + 1} of`);
 	return new AlthingError(error.code, message, error.facts, { cause: error });
