@@ -24,12 +24,12 @@ export const JOB_STATE_EVENT = "job.state";
 export const JOB_STAGE_EVENT = "job.stage";
 export const GAP_EVENT = "stream.gap";
 
-/** The round of a `job.round` event. */
+/** Returns the round of a `job.round` event, or undefined for any other event. */
 export function jobRoundEvent(event: NodeEvent): RoundView | undefined {
 	return event.type === JOB_ROUND_EVENT ? (event.data as RoundView) : undefined;
 }
 
-/** The change of a `job.state` event. */
+/** Returns the state change of a `job.state` event, or undefined for any other event. */
 export function jobStateEvent(event: NodeEvent): { state: JobState; reason?: string } | undefined {
 	return event.type === JOB_STATE_EVENT ? (event.data as { state: JobState; reason?: string }) : undefined;
 }

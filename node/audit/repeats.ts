@@ -33,7 +33,7 @@ export class Repeats {
 		await seen.first;
 	}
 
-	/** Writes one entry for each kind that was repeated since the last time, and forgets the others. */
+	/** Writes one entry for each kind that has repeated since the last flush, and forgets the other kinds. */
 	async flush(): Promise<void> {
 		const writes: Promise<unknown>[] = [];
 		for (const [kind, seen] of this.#seen) {

@@ -163,8 +163,8 @@ async function freezeAll(
 }
 
 /**
- * A backup can fall between a round's certificate and its bookkeeping. A start would complete that from the protocol
- * records, which a restored node no longer has.
+ * A backup can be taken between a round's certificate and its bookkeeping. Startup normally completes the
+ * bookkeeping from the protocol records, but a restored node does not have them.
  */
 async function settleLastRounds(store: Store, budgets: Budgets, { rounds }: Executed): Promise<void> {
 	const keeping = new RecordKeeping(store, budgets);

@@ -13,7 +13,7 @@ export interface BudgetTime {
 	readonly wallMs: number;
 	/** The time used for renewals. It never goes backward or follows a large jump. */
 	readonly trustedMs: number;
-	/** Whether the wall clock is so far ahead that a person has to confirm it. */
+	/** Whether the wall clock has jumped so far ahead that a person must confirm it. */
 	readonly hasJumped: boolean;
 }
 

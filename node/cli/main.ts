@@ -92,7 +92,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 
 /** Runs one command line. @returns the exit code, as `exitCodes.ts` documents */
 export async function main(args: readonly string[], testnet?: LaunchTestnet): Promise<number> {
-	// Usage errors come before options are parsed, and must be JSON too when asked for.
+	// Usage errors occur before options are parsed, but must still honor `--json`.
 	const out = createOutput(args.includes("--json"), process);
 	let outcome: number = exitCodes.ok;
 	const program = buildProgram((command, handler) => {

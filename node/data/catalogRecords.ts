@@ -34,7 +34,10 @@ export async function loadCatalogDataset(name: string, folder: string): Promise<
 	return await loadRecords(join(folder, files[0]), description);
 }
 
-/** All records of a file, as float32 codes for simulated training. @throws AlthingError `data.*` */
+/**
+ * Loads all records of a file as float32 codes for simulated training.
+ * @throws AlthingError `data.*`
+ */
 export async function loadRecords(path: string, description: DatasetSchema): Promise<Dataset> {
 	const source = await openLocation({ kind: "file", path }, description, LIMITS);
 	try {

@@ -41,7 +41,7 @@ export function detailOf(
 		 * Hides why an account is shared, because a single record can distinguish an exact copy from an overlap.
 		 */
 		readonly isForDataScientist?: boolean;
-		/** The formats that were found depend on the records. */
+		/** Whether the view is for the operator. The detected formats depend on the records. */
 		readonly isForOperator?: boolean;
 		readonly reading?: boolean;
 	},

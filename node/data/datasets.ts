@@ -292,7 +292,7 @@ export class Datasets implements DataService {
 		});
 	}
 
-	/** Deletes the samples that the node keeps for detecting overlap, of every version of a name and of an account. */
+	/** Deletes the overlap detection samples for every version of a dataset name and its account. */
 	eraseSamples(withdrawn: Match): Promise<void> {
 		return this.#index.erase(withdrawn);
 	}

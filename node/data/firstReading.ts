@@ -29,7 +29,7 @@ export interface StreamingConfig extends StreamSettings {
 export interface ReadDataset {
 	readonly dataset: RegisteredDataset;
 	readonly sketch: Sketch;
-	/** A dataset of another name with exactly the same records. */
+	/** A dataset with a different name and exactly the same records. */
 	readonly twin: RegisteredDataset | undefined;
 }
 
@@ -69,7 +69,7 @@ export async function readTable(
 	const splitLike = async (earlier: RegisteredDataset | undefined) => {
 		const { splitKey } = earlier ?? unread;
 		const surveyed = await survey(splitKey, nextSplit(earlier, unread));
-		// With other columns every row is hashed anew, so there is no legacy split to keep.
+		// With different columns, every row is rehashed, so there is no legacy split to keep.
 		const isLost = surveyed.split === "raw" && splitName("raw", unread, surveyed.dealtBy) !== earlier?.split;
 		return isLost ? await survey(splitKey, newSplit(unread)) : surveyed;
 	};

@@ -25,7 +25,10 @@ export function publicSizes(dataset: Sizes & Pick<RegisteredDataset, "capacity" 
 	return { trainingRows: capacity - heldOut, heldOutRows: heldOut };
 }
 
-/** The fewest records that round to a dataset's public size, or its declared capacity. It is as public as that size. */
+/**
+ * Returns the smallest record count that rounds to a dataset's public size, or its declared capacity. The
+ * result is as public as that size.
+ */
 export function minPublicSize(dataset: Parameters<typeof publicSizes>[0]): number {
 	const fewest = (rounded: number) => Math.max(0, rounded - roundingUnit(rounded - 1) + 1);
 	const { trainingRows, heldOutRows } = publicSizes(dataset);

@@ -38,13 +38,13 @@ export const registeredSchema = z.strictObject({
 	 * sides, and the node cannot distinguish it from a new one.
 	 */
 	revision: z.string().optional(),
-	/** Its budget account, if that has another name. */
+	/** The dataset's budget account, if its name differs from the dataset's. */
 	account: z.string().optional(),
-	/** The dataset whose account it joined because their records overlap. Absent for an exact copy of the original. */
+	/** The overlapping dataset whose account this dataset joined. Absent for an exact copy of the original. */
 	overlaps: z.string().optional(),
-	/** Datasets with which it could not be compared when it got a new account. */
+	/** The datasets that this one could not be compared with when it got a new account. */
 	uncompared: z.array(z.string()).optional(),
-	/** The operator chose its account with `--budget-of`. */
+	/** Set if the operator chose the account with `--budget-of`. */
 	budgetChosen: z.literal(true).optional(),
 	/** The operator's public upper bound on the number of records. */
 	capacity: z.int().optional(),

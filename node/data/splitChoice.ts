@@ -31,7 +31,7 @@ export function splitName(kind: SplitKind, { description }: Declared, columns: s
 	return kind === "scaled" ? scaledSplit(description) : `${kind}/${columns}`;
 }
 
-/** Whether both have exactly the same records, however their files write them. */
+/** Whether two datasets have exactly the same records, regardless of how their files encode them. */
 export function hasSameRecords(
 	one: Pick<RegisteredDataset, "content" | "fingerprint">,
 	other: Pick<RegisteredDataset, "content" | "fingerprint">,

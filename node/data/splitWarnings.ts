@@ -1,4 +1,4 @@
-/** Warnings at registration about rows that repeat. They depend on exact counts, so they are for the operator only. */
+/** Registration warnings about repeated rows. They depend on exact counts, so only the operator sees them. */
 
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import type { RepeatedKeys } from "../../src/data/survey/repeatedKeys.ts";

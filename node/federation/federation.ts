@@ -101,11 +101,11 @@ export class Federation implements FederationService {
 	#driver: Driver | undefined;
 	#network: Libp2pNetwork | undefined;
 	#isMember = false;
-	/** A member has refused this candidate's request: it may try another ticket. */
+	/** Whether a member has refused this candidate's request. The candidate may then try another ticket. */
 	#refused = false;
-	/** Messages for candidates, handed over when they ask again. */
+	/** Messages for candidates, delivered on their next request. */
 	readonly #mailboxes = new Map<PeerId, FederationMessage[]>();
-	/** Messages on their way. */
+	/** Messages in flight. */
 	readonly #sending = new Set<Promise<void>>();
 
 	private constructor(options: FederationOptions) {
@@ -328,7 +328,10 @@ export class Federation implements FederationService {
 		return this.#change((nowMs) => machine.expel(peer, params.reason, nowMs));
 	}
 
-	/** Asks the others to change the charter's rules. @throws AlthingError `federation.not_member` */
+	/**
+	 * Asks the other members to change the charter's rules.
+	 * @throws AlthingError `federation.not_member`
+	 */
 	async amend(rules: Charter["rules"]): Promise<{ requestId: string }> {
 		const machine = this.#requireMember();
 		return this.#change((nowMs) => machine.changeRules(rules, nowMs));
@@ -343,7 +346,7 @@ export class Federation implements FederationService {
 	): Promise<PendingView> {
 		const machine = this.#requireMember();
 		const [found, another] = this.#pendingViews().filter((known) => known.requestId.startsWith(requestId));
-		// A short prefix must never approve another organization than the one that was meant.
+		// A short prefix must never approve an organization other than the intended one.
 		if (found === undefined || another !== undefined) {
 			const decided = this.#chain?.links.find(({ charter }) =>
 				charter.changes.some((request) => requestIdOf(request).startsWith(requestId)),
@@ -374,7 +377,7 @@ export class Federation implements FederationService {
 		const waiting = this.#pendingViews().find((known) => known.requestId === id);
 		await entered;
 		if (waiting !== undefined) return waiting;
-		// It took effect with this very verdict.
+		// This verdict made the request take effect.
 		const joined = (peers: readonly string[]) => [...new Set([...peers, this.#options.self.peer])];
 		return approve
 			? { ...found, approvals: joined(found.approvals) }

@@ -7,7 +7,7 @@ import type { Membership, PeerClass } from "../network/libp2p/index.ts";
 export class MembershipView implements Membership {
 	readonly #listeners = new Set<() => void>();
 	#chain: CharterChain | undefined;
-	/** While this node is a candidate: the members its ticket names. */
+	/** The ticket that names the members while this node is a candidate. */
 	#ticket: Ticket | undefined;
 	readonly #invitations: Ticket[] = [];
 

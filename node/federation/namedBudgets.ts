@@ -5,14 +5,14 @@ import type { Budget, BudgetAccount, BudgetReport, BudgetReportQuery } from "../
 import { LocalBudgetService, type LocalBudgetServiceOptions } from "../budget/budgetService.ts";
 
 export interface KnownNames {
-	/** Organizations by peer id, former members too. */
+	/** Returns organizations by peer id, including former members. */
 	readonly organizations: () => ReadonlyMap<string, string>;
 	/** Names of this node's access tokens. */
 	readonly tokens: () => readonly string[];
 }
 
 export interface NamedBudgetsOptions extends LocalBudgetServiceOptions {
-	/** Without it, accounts have no `exactResults`. */
+	/** If absent, accounts have no `exactResults`. */
 	readonly jobs?: { datasetsWithExactResults(): readonly string[] };
 }
 

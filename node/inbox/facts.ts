@@ -23,7 +23,7 @@ export function namesText(names: readonly string[]): string {
 
 const MAX_LISTED = 12;
 
-/** Keys of a job file on one line; long lists are cut, and say so. */
+/** Formats job file keys on one line. Long lists are truncated and marked as such. */
 export function settingsText(settings: object): string {
 	return Object.entries(settings)
 		.filter(([, value]) => value !== undefined && !(Array.isArray(value) && value.length === 0))

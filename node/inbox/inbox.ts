@@ -28,7 +28,7 @@ export interface InboxParts {
 
 export class Inbox implements InboxService {
 	readonly #parts: InboxParts;
-	/** A simulation takes seconds, and a job does not change while it waits. */
+	/** Cached because a simulation takes seconds and a waiting job does not change. */
 	readonly #forecasts = new WeakMap<WaitingJob, InboxForecast>();
 
 	constructor(parts: InboxParts) {

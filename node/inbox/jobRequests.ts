@@ -122,7 +122,7 @@ export function columnsRead(
 	const named = traits.columns?.();
 	const asked = new Set((named ?? all).map(caseless));
 	const usesKey = traits.comparesKeys === true || traits.alignment !== undefined;
-	// Where organizations join their columns, a job names those of the others too.
+	// A job that joins columns across organizations also names the other organizations' columns.
 	return [...(usesKey ? keyColumnsOf({ key }) : []), ...all.filter((column) => asked.has(caseless(column)))];
 }
 
@@ -145,7 +145,7 @@ function warningsOf(
 	const { promise, showsContributions, start } = traitsOf(job.spec);
 	const { retainUntil = today } = statement;
 	return [
-		// Why it has halted, or that it has begun without this organization.
+		// Why the job has halted, or that it started without this organization.
 		detail.reason,
 		promise === undefined &&
 			"No noise is added: the result may reveal individual records, and no budget bounds it.",

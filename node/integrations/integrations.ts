@@ -38,7 +38,7 @@ export function startIntegrations(
 	};
 	const running: Promise<void>[] = [];
 
-	/** @param work ends when the signal has aborted, and it writes no more to the store */
+	/** @param work resolves once the signal has aborted and it has stopped writing to the store */
 	function run(integration: string, work: () => Promise<void>): void {
 		const ended = work().catch((error: unknown) => {
 			if (!signal.aborted) node.log.warn({ err: error, integration }, "an integration has stopped");

@@ -134,7 +134,7 @@ export class JobDecisions {
 		const keys = keysQueriedOf(job.spec, this.#options.self.peer);
 		requireAllowed(job, this.#recounted(job, verdict));
 		this.#parts.keyChecks.decided(job.spec);
-		// Nothing is awaited between the recount and the answer: another approval could come in between.
+		// Nothing is awaited between the recount and the response, because another approval could intervene.
 		await Promise.all([
 			keys > 0 && this.#parts.work.keyQuota.approve(job, keys),
 			this.respond(job, true, "approved by a person", { by: "person", caller }),

@@ -76,7 +76,7 @@ export class JobProgress {
 	readonly #outOfReach = new Set<string>();
 	/** The time of each job's last announcement. */
 	readonly #announcedMs = new Map<string, number>();
-	/** Jobs that were reported to exceed their epsilon since this start. */
+	/** Jobs reported as exceeding their epsilon since the node started. */
 	readonly #exceeding = new Set<string>();
 	readonly #diverged = new DivergedJobs();
 
@@ -260,7 +260,7 @@ export class JobProgress {
 		const { slots, keeping, entries, history } = this.#parts;
 		const { round, outcome, usage, stateHash } = finished;
 		const { promise, rounds } = traitsOf(job.spec);
-		// The final evaluation is a release like any other, but counts as no round.
+		// The final evaluation is a release like any other, but does not count as a round.
 		const isEvaluation = round === rounds;
 		slots.progressed(job.jobId, nowMs());
 		this.#diverged.progressed(job.jobId);

@@ -61,8 +61,9 @@ export class JobReports {
 	}
 
 	/**
-	 * The notice for a job above its epsilon. A job that waits or has failed may have charges after its last round.
-	 * A running one is judged by that round: accounting takes too long to repeat for every call.
+	 * Returns the notice for a job that exceeds its epsilon. A waiting or failed job may have charges after its
+	 * last round. A running job is judged by that round, because accounting is too slow to repeat on every
+	 * call.
 	 */
 	async #excess(
 		{ jobId, spec }: JobRuntime,

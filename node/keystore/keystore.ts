@@ -100,7 +100,7 @@ export async function openKeystore(options: { directory: string; passphrase: str
 		const { identitySeed, storeKey } = parsed.data;
 		return { identitySeed, storeKey, peer: signingKeyFromSeed(identitySeed).peer };
 	} catch {
-		// The cause is left out: a decoding error may quote what it failed to decode.
+		// Omit the cause, because a decoding error may quote its input.
 		throw new AlthingError(
 			"keystore.corrupt",
 			`The keystore ${path} was decrypted, but this release does not recognize its contents. Restore it from a backup or use the release that wrote it.`,

@@ -76,7 +76,7 @@ async function fromFile(path: string, credentialsDirectory: string | undefined):
 			{ cause },
 		);
 	}
-	// One line end, as editors and `echo` add it; other white space is part of the passphrase.
+	// Strip one line ending, which editors and `echo` add. Any other whitespace is part of the passphrase.
 	return notEmpty(text.replace(/\r?\n$/, ""), `The passphrase file ${path}`);
 }
 
@@ -85,7 +85,7 @@ function notEmpty(passphrase: string, source: string): string {
 	return passphrase;
 }
 
-/** Reads a line in raw mode, so that the terminal shows nothing of it. */
+/** Reads a line in raw mode, so that the terminal does not echo it. */
 function ask(question: string, { input, output }: Terminal): Promise<string> {
 	return new Promise((resolve, reject) => {
 		const typed: Buffer[] = [];

@@ -38,7 +38,7 @@ export function createLogger(options: { level: LogLevel; stream?: DestinationStr
 		},
 		options.stream ?? (process.stderr.isTTY ? terminal() : destination({ dest: 2, sync: true })),
 	);
-	// pino runs no formatter over a child's bindings; children inherit this method.
+	// pino does not run formatters on a child's bindings. Children inherit this method.
 	const child = log.child;
 	log.child = function redactingChild(this: Logger, bindings, childOptions) {
 		return child.call(this, redact(bindings), childOptions);

@@ -35,7 +35,7 @@ export interface JobModel {
 	readonly formats: readonly ModelFormat[];
 	/** Whether all participants end with the same state. */
 	readonly isCommon: boolean;
-	/** Cheap enough for every round. */
+	/** Returns the model's identity. Cheap enough to call every round. */
 	identity(): Promise<ModelIdentity>;
 	/** Renders the model card as Markdown. */
 	card(facts: ModelCardFacts): Promise<string>;

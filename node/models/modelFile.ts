@@ -1,4 +1,4 @@
-/** Reads a trained model from a file in one of the formats that models are exported in. */
+/** Reads a trained model from a file in any of the export formats. */
 import { readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";

@@ -211,7 +211,7 @@ export class Models implements ModelService {
 		return model;
 	}
 
-	/** Undefined for a clustered job, which has several models. */
+	/** Describes the released model. Returns undefined for a clustered job, which has several models. */
 	async #described({ job, model, record }: LoadedModel): Promise<ReleasedModel | undefined> {
 		const files = await model.fileHashes();
 		if (files === undefined) return undefined;

@@ -39,7 +39,10 @@ const modelFactsSchema = z.strictObject({
 	canonicalHash: hash,
 	/** Hash of the certified round result. */
 	resultHash: hash,
-	/** State of the round before: kept, because a restart may have to vote on that round's successor again. */
+	/**
+	 * The previous round's state. It is kept because a restarted node may have to vote on that round's
+	 * successor again.
+	 */
 	previousState: hash.optional(),
 });
 

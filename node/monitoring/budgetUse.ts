@@ -9,7 +9,7 @@ export const LISTED_ACCOUNTS = 100;
  */
 const LOW_RATIO = 0.8;
 const SPENT_RATIO = 0.99;
-/** Between turns of the event loop, so that a scrape holds up no round. */
+/** The number of accounts read per event loop turn, so that a scrape does not delay a round. */
 const ACCOUNTS_AT_ONCE = 50;
 
 type AccountState = "open" | "low" | "spent" | "frozen" | "expired";

@@ -39,7 +39,7 @@ export async function examineNode(node: {
 	/** The registered datasets. */
 	readonly datasets?: readonly { readonly name: string; readonly path: string }[];
 	readonly accounts?: readonly AccountStanding[];
-	/** The federation's, where this node is a member. */
+	/** The status of the federation's key, if this node is a member. */
 	readonly key?: KeyStatus | undefined;
 	readonly witnessing?: readonly Check[] | undefined;
 }): Promise<DoctorReport> {
@@ -263,7 +263,7 @@ function federation(node: Federation): Check[] {
 	];
 }
 
-/** Whether the federation can decide anything, and run jobs. */
+/** Checks whether the federation can make decisions and run jobs. */
 function decisions(charter: string, { corruption, members }: Electorate, { rules }: Charter): Check {
 	const name = "federation";
 	const n = members.length;

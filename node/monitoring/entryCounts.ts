@@ -2,7 +2,9 @@
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 
 export class EntryCounts {
-	/** All begin at zero: Prometheus sees no increase in the first value of a series. */
+	/**
+	 * All counters start at zero, because Prometheus does not count the first value of a series as an increase.
+	 */
 	readonly events = {
 		"auth.failed": 0,
 		"budget.refused": 0,

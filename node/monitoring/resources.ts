@@ -15,9 +15,9 @@ const MIN_DISK_BYTES = 0.5 * GiB;
 const COMFORTABLE_DISK_BYTES = 5 * GiB;
 /** Clocks this far apart still agree on whether a ticket has expired. */
 export const CLOCK_DRIFT_MS = 120_000;
-/** However often this node is read, the same members are not asked for the time more often. */
+/** The minimum interval between clock requests to the same members, however often this node is polled. */
 const ASK_EVERY_MS = 60_000;
-/** Unless one did not answer, as in the moment when it joins or starts. */
+/** The shorter interval used if a member did not answer, such as while it joins or starts. */
 const ASK_AGAIN_MS = 3_000;
 
 export interface ResourceParts {

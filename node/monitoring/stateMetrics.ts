@@ -20,7 +20,7 @@ export interface Reading {
 	readonly counts: Pick<EntryCounts, "events" | "endedJobs">;
 }
 
-/** Undefined: there is no series. */
+/** A metric's value. Undefined means that there is no series. */
 type Value = number | boolean | undefined;
 
 interface StateMetric {
@@ -64,7 +64,7 @@ const perMember = (help: string, value: (link: PeerView | undefined) => Value): 
 	},
 });
 
-/** Those that end in `_total` are counters, the others gauges. */
+/** Metrics whose names end in `_total` are counters. The others are gauges. */
 export const STATE_METRICS: Readonly<Record<string, StateMetric>> = {
 	althing_build_info: by("version", "Always 1, labeled with the running version.", ({ status }) => ({
 		[status.version]: 1,

@@ -73,7 +73,10 @@ export class Handlers {
 		};
 	}
 
-	/** Adds a handler and returns its removal, which answers true when the topic has no handler left. */
+	/**
+	 * Adds a handler and returns a function that removes it. That function returns true if the topic has no
+	 * handlers left.
+	 */
 	onAnnouncement(topic: string, handler: AnnouncementHandler): () => boolean {
 		checkName(topic);
 		const handlers = this.#topics.get(topic) ?? new Set();

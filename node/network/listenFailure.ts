@@ -8,7 +8,7 @@ import { networkInterfaces } from "node:os";
 export function whyNotListening(code: string | undefined): string | undefined {
 	if (code === "EADDRNOTAVAIL") {
 		const own = Object.values(networkInterfaces()).flatMap((addresses = []) =>
-			// Link-local addresses are of no use without their interface.
+			// Link-local addresses are unusable without their interface.
 			addresses.map(({ address }) => address).filter((address) => !address.startsWith("fe80:")),
 		);
 		return `this machine does not have that address. Listen on one of its addresses (${own.join(", ")}), or on 0.0.0.0 for all of them. Put an external address, such as a router's, under network.announce`;

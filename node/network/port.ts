@@ -10,7 +10,10 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 /** A message of at most {@link MAX_MESSAGE_BYTES} with an optional large payload. */
 export interface Packet {
 	readonly body: Uint8Array;
-	/** Unless it is short, transferred by offer and grant in slices, hash-checked, resumed after a broken link. */
+	/**
+	 * An optional payload. Unless it is short, it is sent in slices after an offer and a grant, verified by its
+	 * hash, and resumed after a broken link.
+	 */
 	readonly blob?: Uint8Array | undefined;
 }
 
@@ -18,8 +21,8 @@ export interface SendOptions {
 	/** Allows the acknowledgment to be batched and arrive up to a second later. */
 	readonly unhurried?: boolean;
 	/**
-	 * The message does not wait for earlier ones of its channel whose payloads are still on their way, which can take
-	 * minutes. Messages sent so arrive in their own order.
+	 * Whether the message skips ahead of earlier ones on its channel whose payloads are still in transit, which
+	 * can take minutes. Messages with this option stay in order among themselves.
 	 */
 	readonly overtakes?: boolean | undefined;
 }
@@ -44,7 +47,7 @@ export interface PeerState {
 	readonly addresses: readonly string[];
 	readonly bytesIn: number;
 	readonly bytesOut: number;
-	/** Name and version of the software that the peer runs, once it has said so. */
+	/** The name and version of the peer's software, once the peer has reported them. */
 	readonly software?: string | undefined;
 	/** Set if a version mismatch prevents the link. */
 	readonly upgrade?: UpgradeNeeded | undefined;
@@ -70,7 +73,10 @@ export interface Network {
 		handler: (from: PeerId, channel: string, packet: Packet) => void | Promise<void>,
 	): () => void;
 
-	/** Asks and waits for an answer. An error thrown by the remote handler rejects with `network.remote_error`. */
+	/**
+	 * Sends a request and waits for the response. Rejects with `network.remote_error` if the remote handler
+	 * throws.
+	 */
 	request(
 		to: PeerId,
 		method: string,

@@ -23,7 +23,10 @@ export interface Blobs {
 	 * do not modify them until the promise resolves.
 	 */
 	put(bytes: ByteParts): Promise<string>;
-	/** The bytes, or undefined when absent. A damaged file is set aside and counts as absent: the same bytes may be put again. */
+	/**
+	 * Returns the bytes, or undefined if absent. A damaged file is set aside and treated as absent, so the same
+	 * bytes can be stored again.
+	 */
 	get(hash: string): Promise<Uint8Array | undefined>;
 	has(hash: string): Promise<boolean>;
 	/** Removes the blob; removing an absent one does nothing. */
@@ -63,7 +66,7 @@ class FileBlobs implements Blobs {
 	readonly #key: Uint8Array;
 	readonly #onDamaged: (hash: string) => void;
 	readonly #held = new Map<string, readonly string[]>();
-	/** Blobs that are being removed: the same bytes are stored again after that. */
+	/** Blobs that are being removed. Storing the same bytes again waits for the removal. */
 	readonly #leaving = new Map<string, Promise<void>>();
 
 	constructor(directory: string, key: Uint8Array, onDamaged: (hash: string) => void) {

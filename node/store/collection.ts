@@ -36,7 +36,7 @@ export interface Collection<T> {
 export interface ChangeLog {
 	/** Appends a change and returns its sequence. */
 	append(body: Uint8Array): Promise<number>;
-	/** The value as it was last changed; undefined when it was deleted, or never there. */
+	/** Returns the latest value, or undefined if it was deleted or never existed. */
 	latest(collection: string, key: string): Promise<Versioned | undefined>;
 }
 
@@ -46,7 +46,7 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 	readonly #index: SealedIndex;
 	readonly #changes: ChangeLog | undefined;
 	readonly #onDamaged: (key: string) => void;
-	/** Over when all changes and repairs so far are. */
+	/** Resolves when all changes and repairs so far have finished. */
 	#last: Promise<void> = Promise.resolve();
 	/** Repairs run exclusively, so that an older value never overwrites a newer one. */
 	#repaired: Promise<void> = Promise.resolve();
@@ -104,12 +104,12 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 		}
 	}
 
-	/** Resolves when the index has every change asked for so far. */
+	/** Resolves when the index contains every change requested so far. */
 	async settled(): Promise<void> {
 		await this.#last;
 	}
 
-	/** Journal and index each keep the order of the calls, so changes that come together share one fsync. */
+	/** The journal and the index both preserve call order, so concurrent changes share one fsync. */
 	#change(key: string, value: T | undefined): Promise<void> {
 		const change = this.#repaired.then(async () => {
 			const sequence = (await this.#changes?.append(encodeChange(this.name, key, value))) ?? 0;
@@ -150,7 +150,7 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 	}
 }
 
-/** A change as the journal keeps it; a missing value is a deletion. */
+/** Encodes a change for the journal. A missing value means a deletion. */
 function encodeChange(collection: string, key: string, value: unknown): Uint8Array {
 	return encodeCanonical({ collection, key, value: value as Encodable | undefined });
 }

@@ -6,7 +6,7 @@ import { levelFailure } from "./levelFailure.ts";
 
 type Bytes = Uint8Array;
 type Operation = { type: "put"; key: Bytes; value: Bytes } | { type: "del"; key: Bytes };
-/** Separates collection and key; refused in both. */
+/** Separates the collection from the key, and is not allowed in either. */
 const SEPARATOR = "\u0000";
 /**
  * Keys under which the index stores the last journal sequence that it has seen. Older releases read the
@@ -16,7 +16,10 @@ const SEPARATOR = "\u0000";
 const HEAD = `${SEPARATOR}journal-head`;
 const SEALED_HEAD = "sealed-head";
 
-/** Changes that level keeps as they came before it sorts them into tables, where a value is there once: by default 4 MiB, most of it outdated. */
+/**
+ * The size of level's write log before it is sorted into tables, which store each value once. The default is
+ * 4 MiB, most of it outdated.
+ */
 const LOG_BYTES = 2 ** 17;
 
 /** The number of entries that a scan fetches per call. */
@@ -46,7 +49,7 @@ export class SealedIndex {
 	readonly #database: Level<string, Bytes>;
 	readonly #key: Uint8Array;
 	#head = 0;
-	/** Changes that have not been handed to level yet: they go together, after those before them. */
+	/** Changes not yet passed to level. They are written as one batch, after the earlier ones. */
 	#next: { readonly operations: Operation[]; readonly written: Promise<void> } | undefined;
 	#written: Promise<void> = Promise.resolve();
 	#writtenHead: number | undefined;
@@ -93,7 +96,7 @@ export class SealedIndex {
 		return Number.isSafeInteger(head) ? head : 0;
 	}
 
-	/** Throws `store.corrupt_record` when the value does not open. */
+	/** Throws `store.corrupt_record` if the value cannot be decrypted. */
 	async get(collection: string, name: string): Promise<Versioned | undefined> {
 		const key = levelKey(collection, name);
 		// Read synchronously, because handing off to a thread costs many times more than the lookup.
@@ -211,7 +214,7 @@ export class SealedIndex {
 	}
 
 	async #writeBatch(operations: Operation[]): Promise<void> {
-		// After all promises that are settled now: their changes join this batch.
+		// Wait for the callbacks of promises that have already settled, so that their changes join this batch.
 		await new Promise((resolve) => process.nextTick(resolve));
 		this.#next = undefined;
 		const head = this.#head;

@@ -10,7 +10,10 @@ import { syncDirectory } from "./directorySync.ts";
  */
 const SYNCED_WRITES = process.platform === "linux" ? constants.O_DSYNC : 0;
 
-/** Opens a file to be read, and written by {@link writeDurably}. @param flags further ones, of `fs.constants` */
+/**
+ * Opens a file for reading, and for writing with {@link writeDurably}.
+ * @param flags additional flags from `fs.constants`
+ */
 export function openDurable(path: string, flags = 0): Promise<FileHandle> {
 	return open(path, constants.O_RDWR | SYNCED_WRITES | flags, 0o600);
 }
@@ -37,7 +40,7 @@ export async function createFile(path: string, bytes: Uint8Array): Promise<FileH
 	}
 }
 
-/** The bytes from `offset` on: `length` of them, or as many as the file has. */
+/** Reads `length` bytes from `offset`, or fewer if the file ends first. */
 export async function readExactly(file: FileHandle, offset: number, length: number): Promise<Uint8Array> {
 	const bytes = new Uint8Array(length);
 	let filled = 0;

@@ -37,7 +37,7 @@ import {
 } from "./journalSummary.ts";
 
 export interface JournalRecord {
-	/** 1 for the first record; consecutive. */
+	/** The record's sequence number. Numbers are consecutive and start at 1. */
 	readonly sequence: number;
 	readonly kind: string;
 	readonly body: Uint8Array;
@@ -46,9 +46,9 @@ export interface JournalRecord {
 /** The result of opening a journal. */
 export interface JournalRecovery {
 	readonly records: number;
-	/** Bytes of a torn, never acknowledged last write that were cut off; 0 normally. */
+	/** The number of bytes truncated from a torn, unacknowledged final write. Normally 0. */
 	readonly truncatedBytes: number;
-	/** The summary could not be used, so that the archive had to be read. */
+	/** Set if the summary was unusable and the archive had to be read. */
 	readonly damagedSummary?: true;
 }
 
@@ -74,9 +74,9 @@ export interface Journal {
 	/** The end of the archive. All future records come after it. */
 	readonly archived: ArchivePosition;
 	/**
-	 * Adds a record and resolves with its sequence once it is on the disk (fsync). Records
-	 * appended while an fsync runs share the next one. Rejects with `store.journal_failed`
-	 * after any write error: the journal is then unusable, the process must end and reopen it.
+	 * Adds a record and resolves with its sequence once it is on disk (fsync). Records appended during an fsync
+	 * share the next one. Rejects with `store.journal_failed` after any write error. The journal is then
+	 * unusable, and the process must exit and reopen it.
 	 * @param kind 1 to 255 bytes of UTF-8
 	 * @param body at most 16 MiB
 	 */
@@ -85,13 +85,13 @@ export interface Journal {
 	replay(kind?: string): AsyncGenerator<JournalRecord, void>;
 	/** Like `replay`, in batches, from an archive position or from the start. */
 	batches(after?: ArchivePosition): AsyncGenerator<readonly ArchivedRecord[], void>;
-	/** The same, each with its place. */
+	/** Yields the acknowledged records in blocks, each with its position. */
 	blocks(after?: ArchivePosition): AsyncGenerator<Block, void>;
 	/** Returns the summary of the archive, or undefined if there is no usable one. */
 	summary(): Promise<JournalSummary | undefined>;
 	/** Returns the state needed at startup, optionally for one kind. The caller may modify it. */
 	state(kind?: string): Promise<JournalState>;
-	/** Resolves when a record beyond this one is in the archive, with where that ends. */
+	/** Resolves with the archive's end position once the archive contains a record after `sequence`. */
 	archivedBeyond(sequence: number): Promise<ArchivePosition>;
 	/** Waits for pending appends and closes the files. */
 	close(): Promise<void>;
@@ -118,7 +118,7 @@ interface Pending extends NewRecord, PromiseWithResolvers<number> {
 	readonly isLine: boolean;
 }
 
-/** Most bytes joined into one write, so that a burst does not double its memory. */
+/** The maximum number of bytes joined into one write, so that a burst does not double its memory use. */
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 /**
  * The maximum size of joined lines. Summaries are triggered by record count, so larger records would slow
@@ -126,7 +126,10 @@ const MAX_BATCH_BYTES = 8 * 1024 * 1024;
  */
 const JOINED_BYTES = 8 * 1024;
 const LINE_FEED = Uint8Array.of(10);
-/** More would hardly compress better, and less than a few dozen rounds worse. */
+/**
+ * Larger blocks would barely compress better, and blocks of less than a few dozen rounds would compress
+ * worse.
+ */
 const ARCHIVED_BYTES = 256 * 1024;
 
 /**
@@ -161,7 +164,7 @@ class ArchivingJournal implements Journal {
 	/** Where the archive ends. */
 	#archived: ArchivePosition;
 	#file: JournalFile;
-	/** Size of the file from which its records are moved. */
+	/** The file size at which its records are moved to the archive. */
 	#fullAt: number;
 	/** The cached summary. Several components read it before startup takes the state. */
 	#found: JournalSummary | undefined;
@@ -326,7 +329,7 @@ class ArchivingJournal implements Journal {
 			archived = await this.#archiveAll();
 		} catch (error) {
 			if (hasCode(error, "store.corrupt")) throw error;
-			// They are safe where they are; a full disk may have room again by then.
+			// The records are safe in the current file. A full disk may have room again by the next attempt.
 			this.#fullAt = this.#file.sizeBytes + this.#blockBytes;
 			return;
 		}
@@ -460,7 +463,7 @@ export async function summariseJournal(
 	}
 }
 
-/** The lines in the body of a record, as views of it. */
+/** Splits a record's body into lines without copying. */
 export function linesOf(body: Uint8Array): Uint8Array[] {
 	const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
 	const lines: Uint8Array[] = [];
@@ -480,7 +483,7 @@ function summaryPath(journalPath: string): string {
 	return `${journalPath}.summary`;
 }
 
-/** The archive that the newest records follow; an empty one where they are the first. */
+/** Opens the archive that precedes the newest records. It is empty if they are the first records. */
 async function openArchive(
 	path: string,
 	key: Uint8Array,

@@ -67,13 +67,13 @@ interface BlockHeader {
 
 export class JournalArchive {
 	readonly path: string;
-	/** Names this archive: a summary is of one. */
+	/** Identifies this archive. A summary belongs to exactly one archive. */
 	readonly id: Uint8Array;
 	readonly start = START;
 	readonly #file: FileHandle;
 	readonly #keys: JournalKeys;
 
-	/** Whether there was no block when it was opened. */
+	/** Whether the archive had no blocks when it was opened. */
 	readonly isEmpty: boolean;
 
 	private constructor(path: string, file: FileHandle, id: Uint8Array, key: Uint8Array, sizeBytes: number) {
@@ -108,7 +108,7 @@ export class JournalArchive {
 		throw corrupt(path, 0, "it does not start with an archive header");
 	}
 
-	/** A new one without a block. */
+	/** Creates an empty archive. */
 	static async create(path: string, key: Uint8Array): Promise<JournalArchive> {
 		const id = randomBytes(FILE_HEADER_BYTES - MAGIC.length);
 		const file = await createFile(path, Buffer.concat([Buffer.from(MAGIC), id]));
@@ -116,8 +116,8 @@ export class JournalArchive {
 	}
 
 	/**
-	 * Adds records as one block behind a position; whatever was there is written over. {@link sync} makes it durable.
-	 * @param records consecutive, the first one after the position's
+	 * Writes records as one block after a position, overwriting anything there. {@link sync} makes it durable.
+	 * @param records consecutive records, starting with the one after the position
 	 */
 	async add(at: ArchivePosition, records: readonly ArchivedRecord[]): Promise<ArchivePosition> {
 		const header = new Uint8Array(BLOCK_HEADER_BYTES);
@@ -165,7 +165,7 @@ export class JournalArchive {
 		);
 	}
 
-	/** The records between two places, a block at a time. Throws `store.corrupt`. */
+	/** Yields the records between two positions, one block at a time. Throws `store.corrupt`. */
 	async *read(from: ArchivePosition, to: ArchivePosition): AsyncGenerator<Block, void> {
 		for (let position = from; position.offset < to.offset; ) {
 			const header = await this.#header(position);

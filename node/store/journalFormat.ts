@@ -41,14 +41,14 @@ export interface FileHeader {
 }
 
 export interface RecordHeader {
-	/** Bytes of kind and stored body together. */
+	/** The combined size of the kind and the stored body, in bytes. */
 	readonly payloadBytes: number;
 	readonly sequence: number;
 	readonly kindBytes: number;
 	readonly replaces: boolean;
 }
 
-/** The header, whose last bytes are the first link of the chain. */
+/** Encodes the file header. Its last bytes are the first link of the chain. */
 export function encodeFileHeader(
 	chainKey: KeyObject,
 	{ fileId, firstSequence, before }: FileHeader,
@@ -127,7 +127,7 @@ export function encodeRecord(
 	return bytes;
 }
 
-/** The header's fields, or undefined when its CRC or limits say that it is not one. */
+/** Decodes a record header. Returns undefined if it fails the CRC or limit checks. */
 export function decodeRecordHeader(bytes: Uint8Array): RecordHeader | undefined {
 	const view = new DataView(bytes.buffer, bytes.byteOffset, RECORD_HEADER_BYTES);
 	if (view.getUint32(16, true) !== crc32(bytes.subarray(0, 16))) return undefined;

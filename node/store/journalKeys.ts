@@ -8,19 +8,19 @@ const NONCE_BYTES = 12;
 
 export interface JournalKeys {
 	readonly chain: KeyObject;
-	/** Nonce, ciphertext and tag. */
+	/** Encrypts the plaintext, and returns the nonce, ciphertext and tag. */
 	seal(plaintext: Uint8Array, associatedData: Uint8Array): Uint8Array;
 	/** Throws `crypto.not_authentic`. */
 	open(sealed: Uint8Array, associatedData: Uint8Array): Uint8Array;
 }
 
-/** Keys are derived per file: a random nonce then never meets another file's records. */
+/** Derives separate keys for each file, so that random nonces cannot collide across files. */
 export function keysOf(key: Uint8Array, fileId: Uint8Array): JournalKeys {
 	const sealing = deriveKey(key, fileId, "althing/journal/seal/v1", 32);
 	return {
 		chain: createSecretKey(deriveKey(key, fileId, "althing/journal/chain/v1", 32)),
 		seal(plaintext, associatedData) {
-			// Random, not the sequence: a torn record's sequence is used again by its successor.
+			// The nonce is random, because a torn record's sequence number is reused by its successor.
 			const nonce = randomBytes(NONCE_BYTES);
 			return Buffer.concat([nonce, seal(sealing, nonce, plaintext, associatedData)]);
 		},

@@ -21,12 +21,12 @@ export interface StoredRecord {
 	readonly storedBody: Uint8Array;
 }
 
-/** A place between two records. */
+/** A position between two records. */
 export interface RecordPosition {
 	readonly offset: number;
 	/** The sequence of the preceding record. */
 	readonly sequence: number;
-	/** The checksum before, which the next one builds on. */
+	/** The previous checksum, from which the next one is chained. */
 	readonly link: Uint8Array;
 }
 
@@ -114,7 +114,7 @@ function sizeOf({ payloadBytes }: RecordHeader): number {
 	return RECORD_HEADER_BYTES + payloadBytes + LINK_BYTES;
 }
 
-/** At least one whole record, unless the file ends inside it. */
+/** Reads at least one whole record, unless the file ends inside it. */
 async function readChunk(file: FileHandle, offset: number, endOffset: number): Promise<Uint8Array> {
 	const chunk = await readExactly(file, offset, Math.min(CHUNK_BYTES, endOffset - offset));
 	const header = chunk.length < RECORD_HEADER_BYTES ? undefined : decodeRecordHeader(chunk);
@@ -141,7 +141,9 @@ async function zerosFrom(
 	return true;
 }
 
-/** A record ends in its checksum, a header holds its sequence here: neither is ever all zeros. */
+/**
+ * A record ends with its checksum, and a header holds its sequence in these bytes. Neither is ever all zeros.
+ */
 const MISSING_TAIL_BYTES = LINK_BYTES;
 
 function corrupt(path: string, offset: number, sequence: number, what: string): AlthingError {

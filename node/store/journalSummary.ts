@@ -24,14 +24,14 @@ const MAGIC = Buffer.from("ALTHSUM1");
  * releases. test/node/budget/summaries.test.ts detects such changes.
  */
 const STATES = 6;
-/** Node's version, too: the content is in the format of its structured clones. */
+/** Includes Node's version, because the content uses Node's structured clone format. */
 const WRITER = `${VERSION}, states ${STATES}, Node ${process.version}`;
 /**
  * Much larger than the default chunk size, which is several times slower for a summary of several megabytes.
  */
 const CHUNK_BYTES = 2 ** 22;
 
-/** The journal as a start needs it. */
+/** The journal state needed at startup. */
 export interface JournalState {
 	/** The condensed state of each kind's earlier records. */
 	readonly condensed: ReadonlyMap<string, unknown>;
@@ -40,7 +40,7 @@ export interface JournalState {
 }
 
 export interface JournalSummary extends JournalState {
-	/** Up to where it speaks. */
+	/** The archive position up to which the summary applies. */
 	readonly position: ArchivePosition;
 }
 

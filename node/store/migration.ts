@@ -39,18 +39,19 @@ export interface Migration {
 	readonly record?: (record: Entry, blobs: StoredBytes) => Entry | undefined | Promise<Entry | undefined>;
 }
 
-/** Blobs are shared by both stores while a step runs: it may read and add. */
+/** Both stores share their blobs during a migration step. The step may read and add blobs. */
 export type StoredBytes = Pick<Blobs, "get" | "put">;
 
-/** The first leads from version 1 to version 2, and so on. */
+/** The migration steps in order. The first upgrades version 1 to version 2. */
 export const MIGRATIONS: readonly Migration[] = [
-	// The journal gets an archive, which releases before do not read.
+	// Adds the journal archive, which earlier releases do not read.
 	{},
-	// Datasets, schemas and audit entries get fields that earlier releases would call damaged.
+	// Adds fields to datasets, schemas and audit entries that earlier releases would report as damaged.
 	{},
-	// The protocols get write-ahead records that earlier releases cannot read.
+	// Adds protocol write-ahead records that earlier releases cannot read.
 	{},
-	// Datasets get column formats and a new split, and models get intervals, which earlier releases would refuse.
+	// Adds column formats and a new split to datasets, and intervals to models. Earlier releases would reject
+	// them.
 	{},
 ];
 
@@ -78,7 +79,7 @@ export async function migrate(
 	open: (directory: string) => Promise<StoreParts>,
 ): Promise<void> {
 	if (change.value === undefined && change.record === undefined) {
-		// First, since an older release that met the journal as it will be would call it damaged.
+		// Write the version first, because an older release would report the updated journal as damaged.
 		await stateVersion(directory, to);
 		await before.journal.append(VERSION_KIND, encodeVersion(to), { replaces: true });
 		return;
@@ -95,13 +96,13 @@ export async function migrate(
 		await after.journal.close();
 		await after.index.close();
 	}
-	// From here on an older release must keep off: it would add to the store that is about to be replaced.
+	// Lock out older releases from here on. They would write to the store that is about to be replaced.
 	await stateVersion(directory, to);
 	await rename(writing, join(directory, WHOLE));
 	await syncDirectory(directory);
 }
 
-/** Puts a whole new store in the old one's place and drops one that is not whole. */
+/** Replaces the old store with a completely migrated one, and discards an incomplete one. */
 export async function finishMigration(directory: string): Promise<void> {
 	await rm(join(directory, WRITING), { recursive: true, force: true });
 	const whole = join(directory, WHOLE);
@@ -158,7 +159,7 @@ async function changedRecord(
 	if (kind !== CHANGE_KIND)
 		return step.record === undefined ? { kind, body } : step.record({ kind, body }, blobs);
 	const { collection, key, value } = decodeChange(body);
-	// A deletion says nothing that a step could change.
+	// A deletion has no value for a step to change.
 	if (value === undefined) return { kind, body };
 	const changed = (await changedValue(step, { collection, key, value }, blobs)) as Encodable | undefined;
 	return { kind, body: encodeCanonical({ collection, key, value: changed }) };

@@ -53,7 +53,7 @@ export async function reconcileIndex(journal: Journal, index: SealedIndex): Prom
 interface Compared {
 	/** The sequence numbers of changes that are missing from the index. */
 	readonly lacking: ReadonlySet<number>;
-	/** Entries that ought not to have been there. */
+	/** The number of entries that should not have been in the index. */
 	readonly removed: number;
 }
 
@@ -95,7 +95,7 @@ async function compareChanged(index: SealedIndex, latest: Changes): Promise<Comp
 	return { lacking, removed };
 }
 
-/** A value as the journal last has it; undefined when it was deleted, or never there. */
+/** Returns the latest value in the journal, or undefined if it was deleted or never existed. */
 export async function latestValue(
 	journal: Journal,
 	collection: string,

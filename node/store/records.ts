@@ -9,7 +9,7 @@ const time = z.iso.datetime();
 const id = z.string().min(1).max(256);
 const epsilon = z.number().min(0);
 const delta = z.number().min(0).max(1);
-/** Free-form facts; the part that wrote them owns their shape. */
+/** Free-form facts. The component that writes them defines their shape. */
 const facts = z.record(z.string(), z.json());
 
 export const trainingJobSchema = z.strictObject({
@@ -80,7 +80,7 @@ export const modelSchema = z.strictObject({
 	id,
 	jobId: id,
 	round: z.int().min(0),
-	/** Hash of the parameters, under which the store's blobs hold them. */
+	/** The hash of the parameters, which is also their key in the blob store. */
 	parametersHash: z.string().regex(/^[0-9a-f]{64}$/),
 	architecture: facts,
 	metrics: facts,
@@ -92,7 +92,7 @@ export const complianceRecordSchema = z.strictObject({
 	id,
 	jobId: id,
 	regulation: z.enum(LAWS),
-	/** The worst state of a control. */
+	/** The worst state among the controls. */
 	status: z.enum(CONTROL_STATES),
 	details: z.strictObject({
 		catalogVersion: z.string(),
@@ -100,11 +100,11 @@ export const complianceRecordSchema = z.strictObject({
 	}),
 	/** Reassessing this many audit log entries reproduces the states and their findings. */
 	auditTrail: z.strictObject({ logSize: z.int().min(0) }),
-	/** Name of the token that filed the latest valid attestation; null without any. */
+	/** The name of the token that filed the latest valid attestation, or null if there is none. */
 	complianceOfficer: z.string().nullable(),
-	/** Null where the log failed verification. */
+	/** When the log was verified, or null if verification failed. */
 	verifiedAt: time.nullable(),
-	/** When the first of its valid attestations expires; null without any. */
+	/** The earliest expiry of a valid attestation, or null if there is none. */
 	expiresAt: time.nullable(),
 	createdAt: time,
 });

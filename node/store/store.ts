@@ -55,15 +55,15 @@ import {
 export interface StoreRecovery {
 	/** Records in the journal. */
 	readonly journalRecords: number;
-	/** Bytes of a torn, never acknowledged last journal write that were cut off. */
+	/** The number of bytes truncated from a torn, unacknowledged final journal write. */
 	readonly truncatedBytes: number;
 	/** Index entries restored from the journal. */
 	readonly repairedRecords: number;
 	/** Where a damaged index was moved, when it had to be rebuilt. */
 	readonly damagedIndex?: string | undefined;
-	/** The journal's summary was damaged: its archive had to be read. */
+	/** Set if the journal's summary was damaged and its archive had to be read. */
 	readonly damagedSummary?: true;
-	/** The version before, when the store was brought to the present one. */
+	/** The previous version, if the store was migrated to the current one. */
 	readonly migratedFrom?: number | undefined;
 }
 
@@ -71,7 +71,7 @@ export interface Store {
 	readonly directory: string;
 	readonly recovery: StoreRecovery;
 	readonly journal: Journal;
-	/** Its entries are records of the journal. */
+	/** The audit log, whose entries are journal records. */
 	readonly audit: AuditLog;
 	readonly blobs: Blobs;
 	readonly jobs: Collection<TrainingJob>;
@@ -81,8 +81,8 @@ export interface Store {
 	readonly participants: Collection<Participant>;
 	readonly sessions: Collection<SecureSession>;
 	/**
-	 * A further collection; the same name always gives the same one, and asking again with
-	 * another schema or durability throws `store.collection_exists`.
+	 * Returns an additional collection. The same name always returns the same collection. Requesting it with a
+	 * different schema or durability throws `store.collection_exists`.
 	 * @param name lower-case letters, digits, `-`
 	 * @param durability default `journal`
 	 */
@@ -105,15 +105,13 @@ export interface StoreOptions {
 	 * if it was only in the index.
 	 */
 	readonly onDamaged?: (collection: string, key: string) => void;
-	/**
-	 * Writes a summary of the journal up to a place in its archive; without it there are none.
-	 */
+	/** Writes a summary of the journal up to a position in its archive. If absent, no summaries are written. */
 	readonly summarise?: (journal: JournalLocation, to: ArchivePosition) => Promise<void>;
 	/** The migrations from version 1 to the current version. */
 	readonly migrations?: readonly Migration[];
 }
 
-/** Records behind the last summary for which the next one is written: a start reads no more than about these. */
+/** A new summary is written after this many records, so startup reads at most about this many. */
 const SUMMARISED_RECORDS = 4096;
 
 /**
@@ -164,7 +162,7 @@ export async function rewriteStore(
 	{ directory, key }: Pick<StoreOptions, "directory" | "key">,
 	change: Migration,
 ): Promise<void> {
-	// An older one is brought to the present version first.
+	// Migrate an older store to the current version first.
 	await (await openStore({ directory, key })).close();
 	const blobs = await openBlobs(join(directory, "blobs"), subkey(key, "blobs"));
 	const parts = await openParts(directory, key);
@@ -284,7 +282,8 @@ class JournaledStore implements Store {
 		this.budgets = this.collection("budgets", privacyBudgetSchema);
 		this.mechanismExecutions = this.collection("mechanism-executions", mechanismExecutionSchema);
 		this.models = this.collection("models", modelSchema);
-		// Seen again at the next contact; journaling every heartbeat would grow the journal for nothing.
+		// This data is refreshed on the next contact. Journaling every heartbeat would grow the journal
+		// needlessly.
 		this.participants = this.collection("participants", participantSchema, "index");
 		this.sessions = this.collection("sessions", secureSessionSchema, "index");
 	}
@@ -335,7 +334,7 @@ class JournaledStore implements Store {
 			const position = await this.journal.archivedBeyond(last + SUMMARISED_RECORDS);
 			if (this.#isClosing) return;
 			last = position.sequence;
-			// One that fails is no harm: the archive says all, and the next one comes.
+			// A failed summary is harmless. The archive is complete, and another summary will follow.
 			this.#summarising = this.#summariseTo(position, summarise).catch(() => undefined);
 			await this.#summarising;
 		}

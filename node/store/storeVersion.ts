@@ -11,7 +11,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { syncDirectory } from "./directorySync.ts";
 import type { Journal } from "./journal.ts";
 
-/** Journal kind of the record that says the store's version. */
+/** The journal kind of the record that holds the store's version. */
 export const VERSION_KIND = "store-version";
 const VERSION_FILE = "version.json";
 
@@ -53,7 +53,7 @@ export async function stateVersion(directory: string, of: number): Promise<void>
 	await syncDirectory(dirname(path));
 }
 
-/** @throws AlthingError `store.newer_version`; nothing has been changed then */
+/** @throws AlthingError `store.newer_version`, before anything is changed */
 export function refuseNewer(directory: string, found: number, supported: number): void {
 	if (found <= supported) return;
 	throw new AlthingError(

@@ -248,7 +248,7 @@ export class Keyring {
 	}
 }
 
-/** Runs a task with pauses in which the event loop moves messages. */
+/** Runs a task, pausing regularly so that the event loop can handle messages. */
 async function execute(task: KeyTask): Promise<KeyTaskResult> {
 	const steps = runKeyTask(task);
 	for (;;) {

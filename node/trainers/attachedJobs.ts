@@ -77,7 +77,7 @@ export class AttachedJobs {
 	readonly #checked = new WeakMap<Attached, Set<string>>();
 	/** By job: the number of consecutive rounds in which the process failed. */
 	readonly #failures = new Map<string, number>();
-	/** Jobs for which the log already says that some records fail. */
+	/** Jobs whose failing records have already been logged. */
 	readonly #withFailedRecords = new Set<string>();
 
 	constructor(approvals: Approvals, attachments: Attachments, options: AttachedJobsOptions) {
@@ -91,7 +91,7 @@ export class AttachedJobs {
 		if (this.#spare !== undefined) return;
 		const spare = new JobThread(this.#options.maximumMemoryMiB);
 		this.#spare = spare;
-		// It starts again with the first task.
+		// If this fails, the first task starts the thread again.
 		spare.start().catch(() => {});
 	}
 
@@ -279,7 +279,10 @@ export class AttachedJobs {
 		return thread;
 	}
 
-	/** Only the log may show this: an alert, or an end of the job, would reveal that such a record exists. */
+	/**
+	 * Reports failing records in the log only. An alert or a job failure would reveal that such a record
+	 * exists.
+	 */
 	#logFailedRecords(name: string, jobId: string, requested: number, { facts }: TrainerMessage): void {
 		const { failed } = facts;
 		if (typeof failed !== "number" || failed <= 0) return;

@@ -20,7 +20,10 @@ export interface Attached {
 	readonly layout: readonly (readonly [string, readonly number[]])[];
 	/** The hash of the frozen parameters and buffers. */
 	readonly base: string;
-	/** That hash without non-persistent buffers, as the jobs of earlier releases state it. New jobs never do. */
+	/**
+	 * The same hash without non-persistent buffers, as jobs from earlier releases state it. New jobs never use
+	 * it.
+	 */
 	readonly formerBase?: string | undefined;
 	readonly records: HeldRecords;
 	/** The jobs that the process has worked on, possibly before the node restarted. */

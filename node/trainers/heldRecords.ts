@@ -44,7 +44,7 @@ export function heldSplitOf(dataset: {
 }
 
 export class HeldRecords {
-	/** 8 words for each record. */
+	/** The record digests, 8 words each. */
 	readonly #digests: Uint32Array;
 	readonly #shapes: Uint32Array | undefined;
 	readonly count: number;
@@ -68,7 +68,7 @@ export class HeldRecords {
 		this.#shapes = shapes?.slice();
 	}
 
-	/** SHA-256 of each record, 8 words each. Not to be changed. */
+	/** The SHA-256 of each record, 8 words each. Callers must not modify it. */
 	get digests(): Uint32Array {
 		return this.#digests;
 	}

@@ -26,7 +26,7 @@ export interface TrainerRequests {
 	progress(name: string, session: string, question: number): boolean;
 	/** Called when the process exits with an error. */
 	failed(name: string, session: string, question: number): void;
-	/** The process went away while it waited. */
+	/** Reports that the process disconnected while waiting. */
 	left(name: string, session: string): void;
 }
 

@@ -70,7 +70,10 @@ export class Queries implements QueryService {
 		return { id, answer: plain(withCaveats(answer as QueryAnswer, spec, schemaOf(registered))), charged };
 	}
 
-	/** Several queries, each answered by the exponential mechanism. @throws AlthingError as {@link Queries.ask} */
+	/**
+	 * Answers several queries, each with the exponential mechanism.
+	 * @throws AlthingError as {@link Queries.ask}
+	 */
 	async release(
 		{ dataset, release }: { readonly dataset: string; readonly release: JsonObject },
 		context: CallContext,
@@ -189,7 +192,7 @@ function atUsualDelta(event: QuestionCost["event"]): Charged {
 /** @throws AlthingError `policy.epsilon` */
 function requireWithinPolicy(stated: Charged, event: QuestionCost["event"], limit: number | undefined): void {
 	if (limit === undefined) return;
-	// A large delta would otherwise buy less noise under the same epsilon.
+	// Otherwise, a large delta would allow less noise at the same epsilon.
 	const { epsilon, delta } = stated.delta > USUAL_DELTA ? atUsualDelta(event) : stated;
 	if (epsilon <= limit) return;
 	throw new AlthingError(

@@ -52,7 +52,8 @@ export function createTrialPool(records: Dataset, log: TrialLog, threads: number
 				}
 			};
 			if (total > 0) onProgress(done, total);
-			// After a failure the other threads finish their trials: ending one inside native code can end the process.
+			// After a failure, the other threads finish their trials. Terminating a thread in native code can crash
+			// the process.
 			await Promise.all(Array.from({ length: threads }, () => work().catch((error) => failures.push(error))));
 			if (failures.length > 0) throw failures[0];
 			return keyed.map(([key]) => log.get(key)!);

@@ -140,10 +140,10 @@ export const budgetReport = z.object({
 			/** The non-adaptive composition of this row's charges. Epsilons of different rows must not be added. */
 			epsilon: stated,
 			method: z.string(),
-			/** The delta that epsilon is stated at. */
+			/** The delta at which epsilon is stated. */
 			delta,
 			executions: count,
-			/** Summed over the executions. */
+			/** The total duration of all executions. */
 			durationMs: z.number().nonnegative(),
 			/** Utility metrics of the latest execution. */
 			metrics: z.record(z.string(), z.unknown()),

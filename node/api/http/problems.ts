@@ -51,7 +51,7 @@ const internalAreas = new Set(["store", "keystore", "crypto", "encoding", "lifec
 /** Areas whose errors mean that one of the organization's rules refused the request. */
 const refusingAreas = new Set(["policy", "budget"]);
 
-/** HTTP status of an error code (`area.reason`). */
+/** Returns the HTTP status for an error code (`area.reason`). */
 function statusOfCode(code: string): number {
 	const known = statusByCode[code];
 	if (known !== undefined) return known;
@@ -63,7 +63,7 @@ function statusOfCode(code: string): number {
 	return refusingAreas.has(area) ? 409 : 422;
 }
 
-/** The problem document of any thrown value. */
+/** Converts any thrown value to a problem document. */
 export function problemOf(error: unknown): ProblemDocument {
 	if (!(error instanceof AlthingError)) {
 		const detail = "The node failed to process the request. See its log for details.";

@@ -56,7 +56,7 @@ export const jobCheck = z.object({
 			parameters: count.optional(),
 			/** The size of a round's largest message. */
 			messageBytes: z.number(),
-			/** Absent without differential privacy. */
+			/** The job's privacy guarantee. Absent without differential privacy. */
 			promise: z.object({ epsilon: z.number(), delta: z.number() }).optional(),
 			disclosure: jobDetail.shape.disclosure,
 			/** The local dataset's budget before the job and after all of its rounds. */

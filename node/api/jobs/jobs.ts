@@ -64,7 +64,7 @@ export const roundView = z.object({
 	trainingLoss: z.number().optional(),
 	/** Metrics of the model at the start of the round. */
 	...heldOutMetrics.shape,
-	/** Spent by the job so far at this organization. */
+	/** The epsilon that the job has spent so far at this organization. */
 	epsilonSpent: z.number().nonnegative(),
 	bytesSent: count,
 	bytesReceived: count,
@@ -142,7 +142,7 @@ export const jobDetail = jobSummary.extend({
 	/** The local effect of approving the job. Present until this organization decides. */
 	here: z
 		.object({
-			/** Why it cannot be approved. */
+			/** The reason why the job cannot be approved. */
 			refusal: z.string().optional(),
 			/** The dataset's budget before the job and after all of its rounds. */
 			budget: z

@@ -79,7 +79,7 @@ export const modelFile = z.object({
 	sizeBytes: count,
 	/** SHA-256, hex. */
 	sha256: z.string(),
-	/** Fetch with GET at this path. */
+	/** The path to download it from with GET. */
 	path: z.string(),
 });
 

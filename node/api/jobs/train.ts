@@ -8,7 +8,7 @@ export const trainOpenRequest = z.strictObject({
 	file: z
 		.strictObject({
 			path: z.string().max(4096).startsWith("/", "must be an absolute path"),
-			/** Names of all its columns. */
+			/** The names of all columns in the file. */
 			header: z.array(z.string().min(1)).min(1),
 			label: z.string().min(1),
 			decimal: z.enum(["point", "comma"]).optional(),
@@ -23,7 +23,7 @@ export const trainOpened = z.object({
 	 * capacity.
 	 */
 	publicTrainingRows: z.int(),
-	/** The limits and weights by which the dataset's account composes its charges. */
+	/** The limits and weights that the dataset's account uses to compose its charges. */
 	filter: z.object({
 		epsilonLimit: z.number(),
 		deltaLimit: z.number(),

@@ -35,7 +35,7 @@ export function packetHash(channel: string, { body, blob }: Packet): string {
 	return messageHash(channel, body, blob?.length ? hashOf(blob) : NO_PAYLOAD);
 }
 
-/** The network hashes a large payload in slices before it offers it, and that hash is remembered. */
+/** The network hashes a large payload in slices before offering it, and caches that hash. */
 function hashWhenKnown(channel: string, packet: Packet): Message["hash"] {
 	const { body, blob } = packet;
 	if (blob === undefined || blob.length <= MAX_INLINE_BYTES) {

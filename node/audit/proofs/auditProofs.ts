@@ -28,7 +28,7 @@ import { verifyStoredLog } from "./storedLog.ts";
 
 const HOUR_MS = 3_600_000;
 const VERIFY_EVERY_MS = 24 * HOUR_MS;
-/** A page of leaves ends with the block that passes this. */
+/** A page of leaves ends with the block that exceeds this many characters. */
 const PAGE_CHARACTERS = 2 ** 22;
 
 export class AuditProofs implements AuditProofService {
@@ -76,7 +76,7 @@ export class AuditProofs implements AuditProofService {
 	async policy({ member }: MemberChoice): Promise<{ policy: string }> {
 		const { checkpoints } = this;
 		const { state, electorate, required } = checkpoints;
-		// Keys come with cosignatures.
+		// Members' keys arrive with their cosignatures.
 		if (electorate.members.some((peer) => !state.keys.has(peer))) await checkpoints.current();
 		const log = this.#keysOf(member);
 		const witnesses = electorate.members
@@ -205,7 +205,10 @@ export class AuditProofs implements AuditProofService {
 		}
 	}
 
-	/** The current checkpoint; while that lacks a quorum, the last that had one, if it is large enough. */
+	/**
+	 * Returns the current checkpoint. If it lacks a quorum, returns the last one that had a quorum, provided
+	 * that it is large enough.
+	 */
 	async #covering(size: number, knownSizes: readonly number[]): Promise<CheckpointView> {
 		if (size > this.#log.size) throw noSuchEntry(size - 1, this.#log.size);
 		const current = await this.checkpoints.current(size);

@@ -1,4 +1,7 @@
-/** Signs checkpoints of this node's log as it grows, and drives protocols/audit/witnessing over network and store. */
+/**
+ * Signs checkpoints of this node's log as it grows, and connects protocols/audit/witnessing to the network
+ * and the store.
+ */
 
 import { EventEmitter, once } from "node:events";
 import { z } from "zod";
@@ -33,7 +36,7 @@ import { alarmView } from "./alarms.ts";
 const CHANNEL = "witnessing";
 const storedRecord = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
 const MIN_INTERVAL_MS = 10_000;
-/** However large the federation, a witness writes about one head a second. */
+/** Limits a witness to writing about one head per second, regardless of the federation's size. */
 const INTERVAL_PER_MEMBER_MS = 1000;
 /** How long a caller waits for connected witnesses that do not answer. */
 const PATIENCE_MS = 5000;
@@ -139,7 +142,7 @@ export class Checkpoints {
 		this.#driver.step(() => this.#machine.checkpoint(isCurrent ? signed : this.#options.store.audit.head()));
 		await this.#driver.idle();
 		const signal = AbortSignal.timeout(PATIENCE_MS);
-		// It rejects for nothing but the signal.
+		// `once` rejects only when the signal aborts.
 		while (this.#awaitsWitnesses() && !signal.aborted)
 			await once(this.#changes, "change", { signal }).catch(() => undefined);
 		if (this.#latest === undefined)

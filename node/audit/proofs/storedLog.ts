@@ -14,7 +14,7 @@ import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { VerificationView } from "../../api/compliance/auditProofs.ts";
 
 /**
- * Works in steps of one block of the journal or one signature, between which the event loop is free.
+ * Verifies the stored log, yielding to the event loop after each journal block or signature.
  * @param signed the latest head that the node signed, which may not be in an entry yet
  * @throws the signal's reason
  */

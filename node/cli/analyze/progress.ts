@@ -21,7 +21,7 @@ export function progressOf(
 			: `${stage}: ${done}/${total}${left}`;
 		if (stream.isTTY) {
 			const bar = "█".repeat(Math.floor((BAR_CELLS * done) / total)).padEnd(BAR_CELLS, "░");
-			// A line that wraps could not be written over.
+			// Truncate the line, because a wrapped line cannot be overwritten.
 			stream.write(
 				`\r\u001b[K${isOver ? `${line}\n` : `${bar} ${line}`.slice(0, (stream.columns || 80) - 1)}`,
 			);

@@ -46,7 +46,7 @@ export interface Study {
 	readonly conditions: Conditions;
 }
 
-/** The records are held in memory. */
+/** The file size is limited because all records are held in memory. */
 const MAX_FILE_MIB = 256;
 /**
  * Test records generated in addition to the 20% test split. They add no training time and reduce the metrics'

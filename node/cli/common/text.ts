@@ -82,7 +82,7 @@ export function figure(value: number | undefined, digits = 4): string | undefine
 	return value === undefined ? undefined : Number(value.toPrecision(digits)).toString();
 }
 
-/** An ISO time to the minute, in UTC: `2026-01-02 03:04Z`. */
+/** Formats an ISO time to the minute, in UTC: `2026-01-02 03:04Z`. */
 export function timeText(isoTime: string): string {
 	return `${isoTime.slice(0, 10)} ${isoTime.slice(11, 16)}Z`;
 }
@@ -98,7 +98,7 @@ export function percentage(share: number | undefined): string | undefined {
 	return share === undefined ? undefined : `${(100 * share).toFixed(1)} %`;
 }
 
-/** Bytes in binary units. */
+/** Formats a byte count in binary units. */
 export function bytesText(sizeBytes: number): string {
 	if (sizeBytes < 1024) return `${sizeBytes} B`;
 	const exponent = Math.min(4, Math.floor(Math.log2(sizeBytes) / 10));
@@ -110,7 +110,7 @@ export function shortId(id: string): string {
 	return id.slice(0, 12);
 }
 
-/** The recognizable end of a peer id or the start of a hash. */
+/** Shortens a peer id longer than 12 characters to its last 8. */
 export function shortPeer(peer: string): string {
 	return peer.length > 12 ? `…${peer.slice(-8)}` : peer;
 }

@@ -16,7 +16,7 @@ const FLAGS = {
 	missingValues: ["--missing-values", "[column=]codes", "codes for a missing value, such as -99,999"],
 } as const;
 
-/** The option for one of the flags. */
+/** Creates the command-line option for a format flag. */
 export function formatOption(key: keyof FormatFlags): Option {
 	const [flag, value, about] = FLAGS[key];
 	return new Option(`${flag} <${value}>`, `${about}; for all columns or one; repeatable`).argParser(
@@ -29,7 +29,7 @@ export function formatOption(key: keyof FormatFlags): Option {
  * @throws AlthingError `usage.invalid` for an invalid value
  */
 export async function statedByFlags(flags: FormatFlags): Promise<StatedFormats> {
-	// Loaded here, so that other commands start without them.
+	// Imported lazily, so that other commands start without loading these modules.
 	const { columnFormatSchema } = await import("../../../src/data/features/columnFormat.ts");
 	const { overriding } = await import("../../../src/data/formats/statedFormats.ts");
 	let [forAll, forOne]: [StatedFormats, StatedFormats] = [{}, {}];

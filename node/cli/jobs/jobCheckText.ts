@@ -1,4 +1,4 @@
-/** The result of `althing job check` for a terminal. */
+/** Formats the result of `althing job check` for a terminal. */
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { Output } from "../common/output.ts";
 import { fields } from "../common/text.ts";

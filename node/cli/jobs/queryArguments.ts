@@ -57,7 +57,7 @@ function onlyOne<T>(dimensions: readonly T[]): T | undefined {
 	);
 }
 
-/** `column=a,b,c` for categories, `column:0,10,20` for the edges of bins. */
+/** Parses `column=a,b,c` as categories, or `column:0,10,20` as bin edges. */
 export function dimensionOf(text: string, holdsClasses: HoldsClasses): Record<string, unknown> {
 	const [, column = "", sign, list = ""] = /^([^=:]+)([=:])(.+)$/.exec(text) ?? [];
 	if (sign === ":") return { column, edges: numbersOf(list, "--by") };

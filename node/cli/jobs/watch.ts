@@ -152,7 +152,7 @@ class Progress {
 		return this.#enter(job.state, job.reason);
 	}
 
-	/** Prints that the job has cost more than its epsilon, if its record says so. */
+	/** Prints the job's notice that it has exceeded its epsilon, if there is one. */
 	excess({ notices }: Pick<JobDetail, "notices">): void {
 		const message = notices?.find(isExcessNotice);
 		if (message === undefined || message === this.#excess) return;

@@ -16,10 +16,10 @@ import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";
 import { type RowsOptions, tableOpener } from "../data/tableFile.ts";
 
-/** Name of the copy that a file without a header gets. */
+/** The name of the copy made of a file that has no header. */
 const WITH_HEADER = "rows";
 const START_BYTES = 2 ** 16;
-/** A JSON array is parsed whole. */
+/** The size is limited because a JSON array is parsed in one piece. */
 const MAX_JSON_MIB = 256;
 
 /** Starts a pass over the rows, in blocks. */

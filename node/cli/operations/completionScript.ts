@@ -25,7 +25,7 @@ export function completionScript(program: Command, shell: "bash" | "zsh" | "fish
 	return { bash, zsh, fish }[shell](nodes, valueOptions(program));
 }
 
-/** Options that take the next word as their value. */
+/** Returns the options that consume the next word as their value. */
 function valueOptions(program: Command): string {
 	const names = new Set<string>();
 	const collect = (command: Command): void => {
@@ -53,7 +53,7 @@ function* walk(command: Command, words: string): Generator<Node> {
 			yield* walk(child, words === "" ? name : `${words} ${name}`);
 }
 
-/** The root's options are taken everywhere. */
+/** Returns a command's completions. The root's options are valid for every command. */
 function words(nodes: readonly Node[], node: Node): string[] {
 	const root = nodes[0]?.options ?? [];
 	const options = new Set([...node.options, ...root].map((option) => option.name));

@@ -12,9 +12,9 @@ import { CONFIG_FILE, type Session } from "../common/session.ts";
 
 type Check = DoctorReport["checks"][number];
 
-/** Below this, checkpoints of a larger model soon fill the disk. */
+/** With less free space than this, checkpoints of a large model soon fill the disk. */
 const LOW_DISK_BYTES = 1024 ** 3;
-/** Below this, the next start may fail. */
+/** With less free space than this, the next start may fail. */
 const MIN_DISK_BYTES = LOW_DISK_BYTES / 16;
 
 export async function examine(session: Session): Promise<DoctorReport> {

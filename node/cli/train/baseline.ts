@@ -12,7 +12,7 @@ import type { RpcClient } from "../../rpc/client.ts";
 import type { Shares } from "./trainingJob.ts";
 
 const MAX_PROBES = 500;
-/** Keeps the request below the limit on its size. */
+/** Keeps the request below its size limit. */
 const MAX_PROBE_CELLS = 4000;
 const MIN_PROBES = 100;
 

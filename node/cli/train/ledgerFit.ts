@@ -42,13 +42,16 @@ export function allowanceOf(
 	return { epsilon, filter, before: measured === undefined ? [event] : [gaussian(measured), event] };
 }
 
-/** The rounds of a training, each a Gaussian release from a Poisson sample. */
+/** The rounds of a training job. Each is a Gaussian release on a Poisson sample. */
 interface Rounds {
 	readonly rounds: number;
 	readonly samplingRate: number;
 }
 
-/** Any number of Gaussian releases without sampling compose to one: evaluations, and the rounds of a tree job. */
+/**
+ * Any number of unsampled Gaussian releases compose into a single one. This covers evaluations and the rounds
+ * of a tree job.
+ */
 const UNSAMPLED: Rounds = { rounds: 1, samplingRate: 1 };
 
 const MIN_MULTIPLIER = 0.1;

@@ -124,7 +124,7 @@ export async function addMeasured(run: Run, name: string): Promise<Prepared> {
 	return { dataset: name, schema, publicTrainingRows, allowance };
 }
 
-/** The formats with which the schema's columns were measured, so that registration reads them the same way. */
+/** Returns the formats used to measure the schema's columns, so that registration reads them the same way. */
 function formatsFor(
 	{ label, features }: DatasetSchema,
 	{ formats }: FileTallies,

@@ -18,11 +18,11 @@ export interface TrainOptions extends StatedFormats {
 	readonly description?: string | undefined;
 	/** `age=0,110` each. */
 	readonly bounds?: readonly string[] | undefined;
-	/** `ward=east,west` each. */
+	/** Declarations of the form `ward=east,west`. */
 	readonly categories?: readonly string[] | undefined;
 	readonly ignore?: readonly string[] | undefined;
 	readonly sheet?: string | undefined;
-	/** Units of a hidden layer; a linear model without it. */
+	/** The number of hidden units. If absent, the model is linear. */
 	readonly hidden?: number | undefined;
 	/** A tree model instead. */
 	readonly model?: TreeJob["model"]["kind"] | undefined;

@@ -13,7 +13,7 @@ export interface Run {
 	/** The absolute path of the data file. */
 	readonly path: string;
 	readonly options: TrainOptions;
-	/** Epsilon charged so far, at most, by step. */
+	/** An upper bound on the epsilon charged so far, by step. */
 	readonly spent: { description: number; size: number; training: number };
 	/** Warnings for the operator. They may contain exact counts. */
 	readonly warnings: string[];
@@ -43,8 +43,8 @@ const BY_SIZE =
 	/^(?:policy\.(?:memory|model_size)|job\.(?:message_)?too_large|rpc\.too_large|data\.(?:cannot_stream|streaming_memory))$/;
 
 /**
- * Makes a call that charges. It counts as spent unless the node refuses it: after any other error, such as a lost
- * connection, the charge may have been made.
+ * Makes a call that charges the budget. The epsilon counts as spent unless the node refuses the call, because
+ * any other error, such as a lost connection, may come after the charge.
  */
 export async function charging<Answer>(
 	{ spent }: Run,

@@ -18,7 +18,7 @@ import type { Declaration, MeasuringPlan } from "../../data/measuring/measuringP
 import { printable } from "../common/text.ts";
 import { parseBounds, parseCategories } from "./options.ts";
 
-/** A column that needs a declaration, with the kind that most of its cells have. */
+/** A column that needs a declaration, with the most common kind among its cells. */
 export interface OpenColumn {
 	readonly name: string;
 	readonly kind: "number" | "date" | "category" | "yes-no";

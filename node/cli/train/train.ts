@@ -41,7 +41,7 @@ export interface Trained extends ShownMetrics {
 	readonly delta: number;
 	/** The ledger's total epsilon for these records, and its limit. */
 	readonly budget: { readonly spent: number; readonly limit: number };
-	/** Share of the most frequent class, with noise. */
+	/** The noisy fraction of records in the most frequent class. */
 	readonly majorityAccuracy?: number | undefined;
 	/** About two standard errors of the difference between the two accuracies. */
 	readonly accuracyMargin?: number | undefined;
@@ -207,7 +207,7 @@ async function prepare(run: Run): Promise<Prepared> {
 	});
 }
 
-/** A registered dataset, once the node has checked the count and the job. */
+/** Opens a registered dataset and has the node check the count and the job. */
 async function opened(run: Run, dataset: string, schema: DatasetSchema): Promise<Prepared> {
 	const { publicTrainingRows, filter } = await run.client.call("train.open", { dataset });
 	const { sizeEpsilon } = sharesOf(run.options, false);
@@ -236,7 +236,7 @@ function reuseWarnings(dataset: string, { ignore = [] }: DatasetSchema, options:
 	];
 }
 
-/** The options that state formats, without the others. */
+/** Returns only the format options. */
 function formatOptionsOf(options: TrainOptions): StatedFormats {
 	return overriding({}, options);
 }

@@ -38,7 +38,7 @@ const SCHEMA_DELTA_SHARE = 0.1;
 const SIZE_SHARE = 0.05;
 /** Larger batches gain little, and the bound on float32 rounding in their sum adds noise. */
 const BATCH_ROWS = 2000;
-/** Smaller batches take many more rounds to see every record. */
+/** Smaller batches need many more rounds to see every record. */
 const MIN_SAMPLING_RATE = 0.0035;
 const MIN_ROUNDS = 100;
 const MAX_ROUNDS = 500;
@@ -52,7 +52,7 @@ const MOMENTUM = 0.9;
  * The maximum standard deviation that noise may add to a weight. The learning rate is lowered to satisfy it.
  */
 const WEIGHT_NOISE = 1;
-/** Records that a tree job has room for, at least. */
+/** The minimum capacity of a tree job, in records. */
 const MIN_CAPACITY = 100_000;
 
 export function sharesOf({ epsilon, delta }: Privacy, isMeasured: boolean): Shares {

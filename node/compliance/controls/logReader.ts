@@ -10,14 +10,14 @@ import { Frontier } from "../../../src/audit/tree/frontier.ts";
 import type { LogIntegrity } from "../../../src/compliance/assessment.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 
-/** A few ms of the event loop. */
+/** Reading this many entries blocks the event loop for a few milliseconds. */
 const ENTRIES_PER_TURN = 256;
 
 export class LogReader {
 	readonly #log: Pick<AuditLog, "head" | "leaves">;
 	readonly #onEntry: (entry: Entry) => void;
 	readonly #tree = new Frontier();
-	/** Once it fails, nothing more is read. */
+	/** The result of the integrity check. Reading stops after a failure. */
 	integrity: LogIntegrity = { verified: true };
 
 	constructor(log: Pick<AuditLog, "head" | "leaves">, onEntry: (entry: Entry) => void) {

@@ -25,7 +25,7 @@ export class Monitor {
 	readonly #observer: Observer;
 	/** The last published state of each control, including those from before a restart. */
 	readonly #told: Record<string, ControlState> = {};
-	/** Jobs that may lack their records, with the index of their end. */
+	/** Jobs that may lack compliance records, with the log index at which each ended. */
 	readonly #ended = new Map<string, number>();
 	#hasOlderJobs = false;
 	#last: Promise<unknown> = Promise.resolve();
@@ -37,7 +37,7 @@ export class Monitor {
 		this.#observer = new Observer(parts, this.evidence);
 	}
 
-	/** When something expires next, by the wall clock; Infinity if nothing will. */
+	/** The wall-clock time of the next expiry, or Infinity if nothing will expire. */
 	get nextDeadlineMs(): number {
 		return this.#reader.integrity.verified ? nextDeadlineMs(this.evidence) : Infinity;
 	}
@@ -114,7 +114,7 @@ export class Monitor {
 		this.#hasOlderJobs = false;
 		for (const [job, endIndex] of this.#ended) {
 			await setImmediate(undefined, { signal: this.#stopping });
-			// The last law's is written last. A job that was resumed ends again, and is assessed again.
+			// The last law's record is written last. A resumed job ends again, so it is assessed again.
 			const written = await complianceRecords.get(`${job}/${LAWS.at(-1)}`);
 			if (written === undefined || written.auditTrail.logSize <= endIndex)
 				for (const record of recordsOf(job, this.#assessKnown(LAWS, { job }), new Date().toISOString()))

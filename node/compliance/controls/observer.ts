@@ -17,7 +17,7 @@ const MINUTE_MS = 60_000;
 /** The interval between checks of files and other members, unless a caller asks. */
 const THOROUGH_EVERY_MS = 10 * MINUTE_MS;
 const SOUGHT_TEXTS = 8;
-/** A replay holds the event loop: a longer journal waits for `althing budget audit`. */
+/** A replay blocks the event loop, so a longer journal is left to `althing budget audit`. */
 const MAX_REPLAYED_RECORDS = 20_000;
 /** The share of the node's time that automatic ledger replays may use. */
 const REPLAY_SHARE = 0.01;

@@ -13,7 +13,7 @@ import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
 const GUARDED = [".", KEYSTORE_FILE, ADMIN_TOKEN_FILE, TOKENS_FILE, "store", "keys"];
 const SEARCHED_BYTES = 2 ** 20;
 const SEARCHED_INDEX_FILES = 8;
-/** Shorter texts occur in ciphertext by chance. */
+/** Shorter strings can occur in ciphertext by chance. */
 const MIN_TEXT_BYTES = 8;
 
 /** @param stored texts that the store is known to hold @throws where the keystore cannot be read */

@@ -72,7 +72,7 @@ export class Erasures {
 		for (const job of [...new Set([dataset, ...removed])].flatMap((name) => jobs.using(name)))
 			if (await this.#stop(job, context)) stopped.push(job);
 		await datasets.eraseSamples({ dataset, account: history.accountOf(dataset) });
-		// Last, so that every reading of these records has an earlier entry.
+		// Logged last, so that every read of these records has an earlier entry.
 		await store.audit.append({
 			type: "erasure.ordered",
 			actor: context.caller.tokenName,
@@ -124,7 +124,11 @@ export class Erasures {
 		return { job, withOwnRecords: own !== undefined };
 	}
 
-	/** An estimate or a choice can put other people's records in an account, and a stopped job cannot be resumed. */
+	/**
+	 * Refuses an erasure that would also remove datasets with different records. An overlap estimate or an
+	 * operator's choice can put other people's records in the same account, and a stopped job cannot be
+	 * resumed.
+	 */
 	#requireCopies(dataset: string, names: readonly string[]): void {
 		const { datasets } = this.#options;
 		const named = datasets.latest(dataset);
@@ -141,7 +145,10 @@ export class Erasures {
 		);
 	}
 
-	/** A running job has the records in memory. @returns false where it had ended */
+	/**
+	 * Stops a job, because a running job holds the records in memory.
+	 * @returns false if the job had already ended
+	 */
 	async #stop(job: string, context: CallContext): Promise<boolean> {
 		try {
 			await this.#options.jobs.abort({ job, reason: "its data set was withdrawn" }, context);
@@ -170,7 +177,7 @@ function requireRetrainable(id: string, affected: readonly AffectedJob[]): void 
 		);
 }
 
-/** The job that made a model, if it is known to contain withdrawn records. */
+/** Returns the job that produced a model, if it is known to contain withdrawn records. */
 function affectedMaker(
 	hash: string | undefined,
 	history: History,
@@ -180,7 +187,9 @@ function affectedMaker(
 	return affected.find(({ job, how }) => how !== "unknown_start" && makers?.has(job));
 }
 
-/** Follows finished retrainings: a later erasure may have affected the replacement too. */
+/**
+ * Follows the chain of finished retrainings, because a later erasure may have affected the replacement too.
+ */
 function replacementOf(
 	start: string | undefined,
 	history: History,

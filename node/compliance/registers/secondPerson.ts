@@ -8,8 +8,8 @@ const REQUEST_DAYS = 7;
 const DAY_MS = 24 * 3600 * 1000;
 
 /**
- * Logs the call as an approval if another caller has an open request for the same job and starting model. Otherwise
- * logs it as a request. An approval uses the request up.
+ * Logs the call as an approval if another caller has an open request for the same job and starting model.
+ * Otherwise logs it as a request. An approval consumes the request.
  * @throws AlthingError `policy.second_person` for a request
  */
 export async function requireSecondPerson(

@@ -14,7 +14,7 @@ import { ReportReader } from "../../../src/compliance/reporting/reportReader.ts"
 import { SOFTWARE } from "../../version.ts";
 import { readFonts } from "./fonts.ts";
 
-/** Has room for any header that verifies. */
+/** Large enough for any header that passes verification. */
 const HEADER_BYTES = 2 ** 21;
 const NEWLINE = 0x0a;
 

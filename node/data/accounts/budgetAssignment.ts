@@ -7,7 +7,10 @@ import { hasSameRecords } from "../splitChoice.ts";
 import { type BudgetOverride, chooseBudget, type Lookup } from "./budgetChoice.ts";
 import type { Found, RecordIndex } from "./recordIndex.ts";
 
-/** Opens a dataset's budget account or finds it. @returns the account's name */
+/**
+ * Finds or opens a dataset's budget account.
+ * @returns the account's name
+ */
 export type OpenAccount = (dataset: string, records: SplitRecords) => Promise<string>;
 
 export interface AssignmentContext {
@@ -34,7 +37,7 @@ export async function assignBudget(
 	const isUnchanged = before !== undefined && hasSameRecords(before, read.dataset);
 	// The operator has moved these records to another account under a new name.
 	const hasMoved = before?.uncompared !== undefined && read.twin?.budgetChosen === true;
-	// Records that are registered already expose nothing new, whatever else they overlap.
+	// Records that are already registered expose nothing new, even if they overlap other datasets.
 	const original = isUnchanged && !hasMoved ? before : read.twin;
 	const { matches, uncompared }: Found =
 		original === undefined || budgetOf !== undefined

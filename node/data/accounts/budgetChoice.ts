@@ -8,7 +8,7 @@ export interface Match {
 	readonly account: string;
 }
 
-/** The operator's deliberate choice of a budget, in place of the one that the records suggest. */
+/** The operator's explicit choice of a budget, which overrides the one that the records suggest. */
 export interface BudgetOverride {
 	/** The dataset whose budget to use; the new dataset's own name for a separate budget. */
 	readonly budgetOf?: string | undefined;
@@ -50,9 +50,9 @@ export function chooseBudget(
 		const chosen = lookup(budgetOf);
 		const isTwins = twin !== undefined && chosen !== undefined && accountOf(chosen) === accountOf(twin);
 		const isEstimated = twin?.overlaps !== undefined || twin?.content === undefined;
-		// Its original got a new account only because it could not be compared.
+		// The original got a new account only because it could not be compared.
 		const mayJoin = isTwins || twin?.uncompared !== undefined;
-		// An exact copy is no false match, unless its original got its own account by an estimate.
+		// An exact copy cannot be a false match, unless the original's account was chosen by an estimate.
 		if (twin !== undefined && !isEstimated && (budgetOf === name || !mayJoin))
 			throw badChoice(
 				`Dataset ${name} has exactly the records of dataset ${twin.name}, so it must share that budget. Add it without --budget-of.`,

@@ -30,7 +30,9 @@ export interface Found {
 export class RecordIndex {
 	readonly #options: RecordIndexOptions;
 	readonly #sketches: SketchStore;
-	/** Registrations that are not read again: their source holds other records by now, or they were withdrawn. */
+	/**
+	 * Registrations that are not read again, because their source has changed or their records were withdrawn.
+	 */
 	readonly #closed = new Set<string>();
 	#last: Promise<unknown> = Promise.resolve();
 	#lastWrite: Promise<unknown> = Promise.resolve();
@@ -52,8 +54,8 @@ export class RecordIndex {
 	}
 
 	/**
-	 * Sketches the datasets that an earlier release registered, and those whose detail a restore has left behind.
-	 * A source that cannot be read now is tried again at the next call.
+	 * Sketches the datasets that an earlier release registered, and those whose sketch detail was lost in a
+	 * restore. An unreadable source is retried on the next call.
 	 * @returns the datasets that still have no sketch
 	 */
 	async complete(): Promise<RegisteredDataset[]> {
@@ -111,8 +113,8 @@ export class RecordIndex {
 	}
 
 	/**
-	 * Deletes the sampled cells of a name's and an account's records. Their row digests stay, so that the budget still
-	 * follows them. It does not wait for its turn, because reading a large source takes hours.
+	 * Deletes the sampled cells stored for a dataset name and its account. Row digests are kept, so that the
+	 * budget still follows the records. Bypasses the queue, because reading a large source can take hours.
 	 */
 	erase(withdrawn: Match): Promise<void> {
 		for (const dataset of this.#options.registered())
@@ -128,8 +130,8 @@ export class RecordIndex {
 	}
 
 	/**
-	 * Whether a new dataset has the records of one that was registered without a fingerprint. Sketches miss a table of
-	 * repeating rows once its cells are spelled differently or it has row names.
+	 * Whether a new dataset has the same records as one that was registered without a fingerprint. Sketches
+	 * miss a table of repeating rows if its cells are spelled differently or it gains row names.
 	 */
 	async #isResaved(earlier: RegisteredDataset, added: RegisteredDataset): Promise<boolean> {
 		const rowsOf = ({ trainingRows, heldOutRows }: RegisteredDataset) => trainingRows + heldOutRows;
@@ -158,7 +160,7 @@ export class RecordIndex {
 		if (streams.isStopped) return undefined;
 		const { location } = set;
 		const { decimal, sheet } = (location.kind === "csv" && location.format) || {};
-		// A copied or restored file has another modification time, so its content decides.
+		// A copied or restored file has a different modification time, so compare its content instead.
 		const source =
 			"path" in location
 				? ({ kind: "file", path: location.path, decimal, sheet: sheet?.name } as const)

@@ -1,7 +1,7 @@
 /**
- * Sketches in the node's encrypted store. Row digests are in the journal, so they are backed up and last as long as the
- * budgets. The detail of a sketch is a sample of records: it stays in the index, which no backup contains and from
- * which an erasure can delete it.
+ * Stores sketches in the node's encrypted store. Row digests are in the journal, so they are backed up and
+ * last as long as the budgets. A sketch's detail is a sample of records. It is stored only in the index, so
+ * backups exclude it and an erasure can delete it.
  */
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
@@ -43,7 +43,7 @@ export interface SketchedRecords {
 	readonly dataset: string;
 	readonly account: string;
 	readonly content: string;
-	/** Absent where an earlier release registered them. */
+	/** The records' fingerprint. Absent if an earlier release registered them. */
 	readonly fingerprint?: string | undefined;
 }
 
@@ -104,7 +104,7 @@ export class SketchStore {
 		}
 	}
 
-	/** Deletes the sampled cells of everything that was registered under a name or an account. May be repeated. */
+	/** Deletes the sampled cells of every dataset registered under a name or an account. Safe to repeat. */
 	async erase({ dataset, account }: Omit<SketchedRecords, "content">): Promise<void> {
 		for (const [id, stored] of await Array.fromAsync(this.#sketches.entries())) {
 			if (stored.account !== account && stored.dataset !== dataset) continue;
@@ -123,7 +123,7 @@ function bytesOf({ buffer, byteOffset, byteLength }: Float64Array | Uint32Array)
 	return new Uint8Array(buffer, byteOffset, byteLength);
 }
 
-/** A copy, because stored bytes need not be aligned. */
+/** Copies the bytes, because stored bytes may be unaligned. */
 function bufferOf(stored: Uint8Array): ArrayBuffer {
 	return new Uint8Array(stored).buffer;
 }

@@ -49,8 +49,8 @@ const LIMITS = { threads: 1, memoryMiB: 256 };
 const YES_NO: FeatureColumn = { name: "", kind: "yes-no" };
 
 /**
- * Opens a file that has no schema yet; the caller closes the engine.
- * @throws AlthingError `data.*` of a file that cannot be read, `data.no_columns` for images
+ * Opens a file that has no schema yet. The caller must close the engine.
+ * @throws AlthingError `data.*` if the file cannot be read, `data.no_columns` for images
  */
 export async function openUndescribed(
 	{ path, sheet }: NamedFile,
@@ -96,7 +96,7 @@ export async function lookInto(file: NamedFile, decimal?: DecimalMark): Promise<
 	}
 }
 
-/** Each text of a column with its count, in the first `rows` records. The order depends on the records. */
+/** Counts each distinct text in a column's first `rows` records. The order depends on the records. */
 export async function cellCounts(
 	{ table, engine }: Awaited<ReturnType<typeof openUndescribed>>,
 	column: TableColumn,

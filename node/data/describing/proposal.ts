@@ -93,7 +93,7 @@ export function openIn(value: unknown, path: readonly string[] = []): string[] {
 	return [...new Set(found)];
 }
 
-/** The middle of two numbers, or of two dates as 1980-12-31. */
+/** Returns the midpoint of two numbers, or of two dates in the form 1980-12-31. */
 export function middleOf([least, largest]: readonly [number, number] | readonly [string, string]):
 	| number
 	| string {

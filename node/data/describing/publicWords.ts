@@ -1,9 +1,9 @@
 /**
- * A fixed vocabulary of two-valued columns. Its words are public, so their counts need no threshold for delta, and one
- * word of a pair implies the other, however few records have that one.
+ * A fixed vocabulary for two-valued columns. The words are public, so their counts need no threshold that
+ * costs delta. One word of a pair implies the other, however few records contain it.
  */
 
-/** Yes and no in other languages than English. */
+/** Words for yes and no in languages other than English. */
 export const WORDS: readonly (readonly [yes: string, no: string])[] = [
 	["ja", "nein"],
 	["ja", "nee"],
@@ -48,7 +48,9 @@ const PAIRS = LOWER_CASE.flatMap((pair) => [
 /** Each word in lower case, capitalized and in upper case. */
 export const PUBLIC_WORDS: readonly string[] = [...new Set(PAIRS.flat())];
 
-/** The other word of the first pair that has this one; undefined for a word outside the vocabulary. */
+/**
+ * Returns the other word of the first pair that contains `word`, or undefined if it is not in the vocabulary.
+ */
 export function counterpartOf(word: string): string | undefined {
 	return PAIRS.find((pair) => pair.includes(word))?.find((other) => other !== word);
 }

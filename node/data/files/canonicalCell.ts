@@ -20,12 +20,12 @@ const WORDS = new Map([
 const MONTHS = "jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
 
 const PLAIN = /^[+-]?(?:\d+[.,]?\d*|[.,]\d+)(?:e[+-]?\d+)?$/;
-/** The decimal mark is the one that does not group. */
+/** Matches a number with digit groups. The decimal mark must differ from the group separator. */
 const GROUPED = /^([+-]?\d{1,3}([,. \u00a0\u2009\u202f'\u2019])\d{3}(?:\2\d{3})*)(?:(?!\2)[.,](\d*))?$/;
 const DATE = /^(\d{1,4})([./-])(\d{1,2})\2(\d{1,4})(?:$|[t ] *)(.*)$/;
 const NAMED_MONTH = /^(\d{1,2})[ ./-]*([a-z]{3})[a-z]*[ ./-]*(\d{4}|\d\d)(?:$|[t: ] *)(.*)$/;
 const TIME = /^(\d{1,2}):(\d\d)(?::\d\d(?:[.,]\d+)?)? ?([ap]m)? ?(?:z|utc|[+-]\d\d(?::?\d\d){0,2})?$/;
-/** No date is longer, and no number but the exact decimal of a float. */
+/** The maximum length of a date or a number, except for the exact decimal expansion of a float. */
 const MAX_VALUE_LENGTH = 64;
 const LONG_DECIMAL = /^[+-]?\d+[.,]\d+(?:e[+-]?\d+)?$/i;
 
@@ -46,7 +46,7 @@ export function canonicalText(cell: string): number {
 	return Number.isNaN(number) ? digest(momentIn(lower) ?? text) : canonicalNumber(number);
 }
 
-/** The code of a cell that a source holds as a number. */
+/** Returns the code of a cell that the source stores as a number. */
 export function canonicalNumber(value: number): number {
 	if (Math.abs(value) === Number.POSITIVE_INFINITY) return Number.POSITIVE_INFINITY;
 	// Excel and R keep 15 digits, pandas may change the 17th, and a float32 column keeps 7.
@@ -96,7 +96,10 @@ function minuteIn(time: string): number | undefined {
 	return 60 * hours + Number(minute);
 }
 
-/** 52 bits from two multiplicative hashes of the UTF-16 code units, scaled beyond the numbers that tables hold. */
+/**
+ * Returns 52 bits from two multiplicative hashes of the UTF-16 code units, scaled beyond the range of numbers
+ * found in tables.
+ */
 function digest(text: string): number {
 	let high = 0x811c9dc5;
 	let low = 0x9e3779b1;
@@ -112,8 +115,8 @@ export const COMPOSED =
 	"[\\x{1}-\\x{2FF}\\x{400}-\\x{482}\\x{48A}-\\x{52F}\\x{3041}-\\x{3096}\\x{30A1}-\\x{30FA}\\x{4E00}-\\x{9FFF}\\x{AC00}-\\x{D7A3}]*";
 
 /**
- * An SQL expression with the same canonical code as a text, in which most long texts are shortened: fetching one from
- * the engine costs more than hashing it there.
+ * Returns an SQL expression that shortens most long texts without changing their canonical code. Hashing a
+ * long text in the engine is cheaper than fetching it.
  * @param quote writes a string literal
  */
 export function shortenedSql(text: string, quote: (literal: string) => string): string {

@@ -11,7 +11,7 @@ export interface FileKind {
 	readonly gzip: boolean;
 }
 
-/** Enough for every signature, and to see past the blank lines above a JSON record. */
+/** Enough bytes to match every signature and to skip blank lines before a JSON record. */
 const LOOKED_AT_BYTES = 4096;
 
 /** IDX signatures of unsigned-byte labels and images. */

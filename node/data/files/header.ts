@@ -3,10 +3,10 @@
 import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
 import { caseless, normalText } from "../../../src/data/features/text.ts";
 
-/** The header is among the first rows. */
+/** The header must be within this many rows of the start. */
 export const MAX_ROWS_ABOVE = 50;
 
-/** Headers of spreadsheets are broken into lines to fit their columns. */
+/** Normalizes a header cell. Spreadsheet headers often contain line breaks to fit their columns. */
 export function columnName(cell: string): string {
 	return normalText(cell.replace(/[\s\ufeff]+/g, " "));
 }
@@ -20,7 +20,7 @@ export function isBlank(row: readonly string[]): boolean {
 	return row.every((cell) => cell.trim() === "");
 }
 
-/** A row that begins with `#`, but not with one of Excel's errors, or Excel's `sep=` line. */
+/** Whether a row is Excel's `sep=` line, or begins with a `#` that is not part of an Excel error value. */
 export function isComment([first = ""]: readonly string[]): boolean {
 	return /^\s*(?:#(?![A-Z]+[/!?])|sep=)/.test(first);
 }
@@ -39,8 +39,8 @@ export function commonWidth(rows: readonly (readonly string[])[]): {
 type Rows = readonly (readonly string[])[];
 
 /**
- * The row with the most names of the schema; undefined if no row has one.
- * @param isOrdered the schema is written for files without a header
+ * Returns the row that contains the most schema names, or undefined if no row contains any.
+ * @param isOrdered whether the schema is written for files without a header
  */
 export function namedHeader(rows: Rows, names: ReadonlySet<string>, isOrdered: boolean): number | undefined {
 	const known = rows.slice(0, MAX_ROWS_ABOVE).map((row) => knownNames(row, names));
@@ -61,7 +61,7 @@ function hasNamesAsValues(row: readonly string[], rows: Rows, names: ReadonlySet
 	);
 }
 
-/** The row that looks like a header; undefined if the first rows look like records. */
+/** Returns the row that looks like a header, or undefined if the first rows look like records. */
 export function likelyHeader(rows: Rows): number | undefined {
 	const first = rows.slice(0, MAX_ROWS_ABOVE);
 	// A title fills few cells. The first full row is the header, or a record below a header with gaps.

@@ -38,7 +38,7 @@ export function legacyRawCodeOf(notation: LegacyNotation): (cell: string) => num
 	};
 }
 
-/** The number in a trimmed text whose minus is ASCII; NaN for none. */
+/** Parses a trimmed text with an ASCII minus sign as a number. Returns NaN if it is not a number. */
 export function legacyNumberIn(text: string, { decimal }: LegacyNotation): number {
 	const groups = GROUPS[decimal].exec(text);
 	if (groups !== null) return Number(`${groups[1]!.replace(/[^\d+-]/g, "")}.${groups[2] ?? ""}`);
@@ -58,7 +58,7 @@ function isoText(text: string, { slashDates }: LegacyNotation): string {
 	return slashDates === "day-first" ? iso(third, second, first) : iso(third, first, second);
 }
 
-/** Days since 1970 of the date in a trimmed text. */
+/** Parses the date in a trimmed text as days since 1970. */
 export function legacyDayIn(text: string, notation: LegacyNotation): number | undefined {
 	const date = /^(\d{4}-\d\d-\d\d)(?:$|[T ])/.exec(isoText(text, notation))?.[1];
 	if (date === undefined) return undefined;
@@ -66,7 +66,7 @@ export function legacyDayIn(text: string, notation: LegacyNotation): number | un
 	return Number.isFinite(ms) && new Date(ms).toISOString().startsWith(date) ? ms / DAY_MS : undefined;
 }
 
-/** A normalized text, or the mark and digest that stand for a long one. */
+/** Returns a normalized text unchanged, or a mark and a digest if the text is long. */
 export function shortened(text: string): string {
 	const isShort = text.length < LONG_FROM_BYTES && Buffer.byteLength(text) < LONG_FROM_BYTES;
 	return isShort || text <= ":" ? text : `${LONG}${hash("md5", text).slice(0, LONG_DIGITS)}`;

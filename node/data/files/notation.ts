@@ -1,11 +1,12 @@
 /**
- * One notation for a whole file, from its first cells. FROZEN: it only feeds legacyRawCode.ts, so that a dataset that
- * comes back keeps its split. Described columns are read by their own formats (src/data/formats).
+ * The notation of a whole file, inferred from its first cells. FROZEN: it only feeds legacyRawCode.ts, so
+ * that a re-registered dataset keeps its split. Columns in the schema are read with their own formats
+ * (src/data/formats).
  */
 
 export interface Notation {
 	readonly decimal: "." | ",";
-	/** Order of day and month in dates with slashes; absent where nothing shows it. */
+	/** The order of day and month in dates with slashes. Absent if the cells do not reveal it. */
 	readonly slashDates?: "day-first" | "month-first" | undefined;
 }
 

@@ -11,7 +11,7 @@ const MIN_BLANK_SHARE = 0.9;
 export interface TextSample {
 	readonly path: string;
 	readonly text: string;
-	/** The text is all of the file. */
+	/** Whether the sample is the whole file. */
 	readonly isWhole: boolean;
 	/** The separator, if it is already known. */
 	readonly separator?: string | undefined;
@@ -32,7 +32,7 @@ interface Choice extends SeparatedSample {
 	readonly share: number;
 }
 
-/** Splits a sample by the separator that reveals the most names, or else divides its rows most evenly. */
+/** Splits a sample with the separator that yields the most known names, or else the most even rows. */
 export function separated(
 	{ text: sample, isWhole, separator: known }: TextSample,
 	names: ReadonlySet<string>,
@@ -43,7 +43,7 @@ export function separated(
 		const { width, share } = commonWidth(rows);
 		return { separator, rows, known, share: width > 1 ? share : 0, width };
 	};
-	// Excel states it in a line of its own.
+	// Excel declares the separator on a line of its own.
 	const stated = known ?? /^\ufeff?"?sep=(.)"?[\r\n]/i.exec(sample)?.[1];
 	if (stated !== undefined) return choiceOf(sample, stated);
 	// All absent separators give the same single column, so only the first is tried.

@@ -11,13 +11,13 @@ import { inUtf8, type PackedText } from "./textBytes.ts";
 import type { TextLayout } from "./textLayout.ts";
 import type { TextStructure } from "./textScan.ts";
 
-/** Records that a line is compared with. */
+/** The number of records that a line is compared with. */
 const COMPARED_RECORDS = 100;
 
 export interface JudgedSpans {
-	/** The first span whose lines have a record's number of cells and its kind of content. */
+	/** The first span whose lines match a record in both cell count and kind of content. */
 	readonly swallowing?: readonly [first: number, last: number];
-	/** First lines of the spans whose lines have only the number of cells. */
+	/** The first lines of the spans that match a record in cell count only. */
 	readonly doubtful: readonly number[];
 }
 
@@ -54,7 +54,10 @@ export async function judgeSpans(
 
 type CellTest = (cell: string) => boolean;
 
-/** Whether a cell could be in a column of these records: a number among numbers, a known category, no prose among words. */
+/**
+ * Returns a test for whether a cell fits a column of these records: a number among numbers, a known category,
+ * and no prose among words.
+ */
 function cellTestOf(records: TextLayout["records"], place: number): CellTest {
 	const cells = records.map((record) => record[place] ?? "");
 	const texts = new Set(cells.map((cell) => cell.trim()));

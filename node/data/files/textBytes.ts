@@ -21,7 +21,7 @@ export interface PackedText {
 	readonly gzip: boolean;
 	/** The file is a workbook, and its text is this sheet as CSV. */
 	readonly sheet?: Sheet | undefined;
-	/** Runs of blanks separate its cells; its text has a tab for each. */
+	/** Set if runs of blanks separate the file's cells. The text has a tab in place of each run. */
 	readonly blankSeparated?: true | undefined;
 }
 

@@ -31,13 +31,13 @@ export const textFormatSchema = z.strictObject({
 	header: z.enum(["none", "short"]).optional(),
 	/** The header leaves the first column unnamed. */
 	rowNames: z.literal(true).optional(),
-	/** Places of the columns that have neither a name nor a value, such as margins and spacers. */
+	/** The indices of columns that have neither a name nor a value, such as margins and spacers. */
 	emptyColumns: z.array(z.int()).optional(),
 	/** Rows above the header that look like records. */
 	recordsAbove: z.int().gte(1).optional(),
 	/** The first lines that open a quoted cell which may have swallowed records. */
 	doubtfulLines: z.array(z.int()).optional(),
-	/** Cells of a record; the names of those that are ever filled are `columns`. */
+	/** The number of cells in a record. `columns` names those that are filled in at least one record. */
 	cells: z.int().gte(1),
 	columns: z.array(z.string()),
 	/** Irregularities that DuckDB must be configured to tolerate (see textScan.ts). */
@@ -60,7 +60,7 @@ export interface TextExpectation {
 
 /** The sample size for detecting the header, separator and notation. */
 const SAMPLE_BYTES = 2 ** 18;
-/** A sample with fewer lines is taken again, large enough for two of the longest. */
+/** A sample with fewer lines is retaken at a size that fits two lines of maximum length. */
 const MIN_SAMPLE_LINES = 3;
 const NAMED_LINES = 5;
 

@@ -23,7 +23,7 @@ import { SEPARATORS, type SeparatedSample, separated, type TextSample } from "./
 import type { ScannedLayout } from "./textScan.ts";
 
 export interface TextLayout extends ScannedLayout {
-	/** One for each cell; empty where the header has none. */
+	/** The name of each cell, or an empty string if the header has none for it. */
 	readonly names: readonly string[];
 	/** The records of the sample. */
 	readonly records: SeparatedSample["rows"];
@@ -72,7 +72,10 @@ function requireFirstLineEnd({ path, text, isWhole }: TextSample): void {
 	if (end < 0 && !isWhole) throw lineTooLong(path, 1);
 }
 
-/** The header of a file with none of the schema's names. If the schema orders the columns, only clear signs count. */
+/**
+ * Finds the header of a file that has none of the schema's names. If the schema orders the columns, only
+ * clear evidence counts.
+ */
 function unnamedHeader(
 	rows: SeparatedSample["rows"],
 	description: DatasetSchema | undefined,
@@ -96,7 +99,7 @@ function withoutHeader(
 	description: DatasetSchema | undefined,
 ): Omit<TextLayout, "separator"> {
 	const { width } = commonWidth(rows);
-	// An identifier or a colour may begin with # too.
+	// An identifier or a color may also begin with #.
 	const isRecord = (row: readonly string[]) =>
 		!isComment(row) ||
 		(/^#\S/.test(row[0]!) && row.length === width && looksLikeRecord(row.with(0, ""), rows));

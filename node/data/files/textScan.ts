@@ -28,19 +28,22 @@ const NAMED_LINES = 3;
 export interface Fault {
 	readonly kind: "cells" | "quote" | "open" | "long";
 	readonly count: number;
-	/** The first of them, from 1. */
+	/** The first few line numbers with this fault, starting at 1. */
 	readonly lines: readonly number[];
 }
 
 export interface TextStructure {
 	readonly bytes: number;
-	/** Below the header, without empty rows. */
+	/** The number of records below the header, excluding empty rows. */
 	readonly records: number;
 	/** For each column, 1 if some record has a value in it. */
 	readonly isFilled: Uint8Array;
-	/** Whether all lines end alike, those within cells, too. */
+	/** Whether all line endings are the same, including those inside cells. */
 	readonly oneLineEnd: boolean;
-	/** Rows without a value in any cell, which are no records: as many cells as the others, or fewer. */
+	/**
+	 * Describes rows without any value, which are not records: `whole` if they have as many cells as other
+	 * rows, `short` if fewer.
+	 */
 	readonly blankRows: "none" | "whole" | "short";
 	readonly faults: readonly Fault[];
 	/**
@@ -51,12 +54,15 @@ export interface TextStructure {
 
 export interface ScannedLayout {
 	readonly separator: string;
-	/** Rows above the header, empty ones too; above the first record if there is no header. */
+	/**
+	 * The number of rows above the header, including empty rows. Without a header, the number above the first
+	 * record.
+	 */
 	readonly headerRow: number;
 	readonly header?: "none" | "short" | undefined;
 	/** The number of cells per record. */
 	readonly cells: number;
-	/** Its separators were blanks, and still are within quotes. */
+	/** Set if the original separators were blanks. Blanks inside quotes are unchanged. */
 	readonly blankSeparated?: true | undefined;
 	/** Quotes are ordinary characters. */
 	readonly literalQuotes?: true | undefined;
@@ -111,7 +117,7 @@ export class TextScan {
 		this.#onRecord = onRecord;
 	}
 
-	/** A line is past the limit, so the rest of the text need not be read. */
+	/** Whether a line exceeds the limit, in which case the rest of the text need not be read. */
 	get isPastLimit(): boolean {
 		return this.#faults.has("long") || this.#bytes - this.#firstByte > MAX_LINE_BYTES;
 	}
@@ -212,7 +218,7 @@ export class TextScan {
 		const cells = this.#cell;
 		if (row >= this.#firstRecordRow) {
 			if (this.#filled === 0) {
-				// The engine skips lines without anything, where there is more than one column.
+				// The engine skips empty lines if there is more than one column.
 				const skipped = cells === 1 && !this.#hasBytes && this.#cells > 1;
 				if (cells < this.#cells && !skipped) this.#blankRows = "short";
 				else if (!skipped && this.#blankRows === "none") this.#blankRows = "whole";

@@ -22,9 +22,10 @@ export interface CheckedText extends Scanned {
 }
 
 /**
- * Checks the whole text. Tab-separated values have no quoting (IANA, text/tab-separated-values), although many
- * programs add it. So if their quotes make no sense and all lines are whole without them, they are ordinary characters.
- * @param hasQuotedCells the writer quotes cells, so it does not leave a quote unescaped
+ * Checks the whole text. The TSV format has no quoting (IANA, text/tab-separated-values), although many
+ * programs add it. If the quotes in such a file are inconsistent and every line is complete without them,
+ * they are treated as ordinary characters.
+ * @param hasQuotedCells whether the writer quotes cells, and so leaves no quote unescaped
  * @throws AlthingError `data.malformed`, `data.past_limit`, `data.unreadable`
  */
 export async function checkText(
@@ -71,8 +72,8 @@ async function scan(text: PackedText, guessed: Encoding, layout: ScannedLayout):
 }
 
 /**
- * The line on which each of some records begins, reading no further than the last of them.
- * @param records from 1
+ * Returns the line on which each of the given records begins. Stops reading after the last one.
+ * @param records record numbers, starting at 1
  */
 export async function linesOfRecords(
 	path: string,

@@ -16,20 +16,20 @@ import { DATE_EDGES, NUMBER_EDGES } from "../../../src/techniques/queries/measur
 import { PUBLIC_WORDS } from "../describing/publicWords.ts";
 import { FrequentValues } from "./frequentValues.ts";
 
-/** The cells between edges are those of numbers, then those of dates. */
+/** The range cells for numbers come first, followed by those for dates. */
 export const FIRST_DATE_CELL = NUMBER_EDGES.length - 1;
 export const RANGE_CELLS = FIRST_DATE_CELL + DATE_EDGES.length - 1;
 
 /** Longer values are not treated as categories, because queries could not name them. */
 const MAX_VALUE_LENGTH = 200;
 const MAX_REMEMBERED = 4096;
-/** Bits for each record in the set of whole numbers: unrelated numbers are then rarely next to each other. */
+/** The bits per record in the set of integers, chosen so that unrelated numbers are rarely adjacent. */
 const BITS_PER_ROW = 16;
 
 /** Shortcuts for the two kinds of cell that never repeat: names and row numbers. */
 const MAY_BE_NUMBER_OR_DATE = /^[\d+.,\u2212-]|^[A-Za-z]{3,9}\W+\d+\W+\d/;
 const SHORT_WHOLE = /^\d{1,7}$/;
-/** Programs write whole numbers as 1.0 where some are missing. */
+/** Some programs write integers as 1.0 if the column has missing values. */
 const ZERO_FRACTION = /(?<=^[+-]?\d+)[.,]0+$/;
 
 type CellKind = "missing" | "number" | "date" | "text";
@@ -40,14 +40,14 @@ interface Meaning {
 	readonly text: string;
 	/** The number, or the day. */
 	readonly value: number;
-	/** Among the cells of numbers and dates; -1 for a text. */
+	/** The index among the range cells for numbers and dates, or -1 for text. */
 	readonly cell: number;
 }
 
 export interface TallyOptions {
 	readonly format: ColumnFormat;
 	readonly publicRows: number;
-	/** Numbers and dates count as values too, and not only in the cells between edges. */
+	/** Whether numbers and dates are counted as values as well as in the range cells. */
 	readonly asValues: boolean;
 }
 
@@ -55,8 +55,9 @@ export class ColumnTally {
 	/** Cells by kind. */
 	readonly kinds: Record<CellKind, number> = { missing: 0, number: 0, date: 0, text: 0 };
 	/**
-	 * Pairs 2k, 2k + 1 that both occur among the whole numbers, modulo a public size: half of the records in a column of
-	 * row numbers, at most a fifth where numbers are drawn independently. A record completes one pair at most.
+	 * The number of pairs 2k, 2k + 1 that both occur among the integers, modulo a public size. This is half the
+	 * number of records for row numbers, and at most a fifth for independently drawn numbers. Each record
+	 * completes at most one pair.
 	 */
 	consecutivePairs = 0;
 	readonly #options: TallyOptions;
@@ -95,7 +96,7 @@ export class ColumnTally {
 		};
 	}
 
-	/** Counts of the cells between edges. */
+	/** The counts of the range cells. */
 	get ranges(): readonly number[] {
 		return this.#cells;
 	}
@@ -105,7 +106,7 @@ export class ColumnTally {
 		return { cells: [...this.#words.values()], keys: this.#keys.counts };
 	}
 
-	/** Cells that hold one of these values, as far as {@link values} counts them. */
+	/** Returns the number of cells that hold one of these values, as counted by {@link values}. */
 	countOf(values: readonly string[]): number {
 		const indexOf = categoryIndex(values);
 		return [...this.#words, ...this.#keys.counts].reduce(
@@ -171,12 +172,16 @@ export class ColumnTally {
 	}
 }
 
-/** Whether a text is "none", which counts as a value but does not make a column of numbers one of texts. */
+/**
+ * Whether a text is "none", which counts as a value but does not turn a numeric column into a text column.
+ */
 export function isNone(text: string): boolean {
 	return text.toLowerCase() === "none";
 }
 
-/** The last cell whose lower edge a value has passed; the first cell for a value below all. */
+/**
+ * Returns the last cell whose lower edge the value has passed, or the first cell if it is below all edges.
+ */
 function cellOf(edges: readonly number[], hasPassed: (edge: number) => boolean): number {
 	let low = 0;
 	let high = edges.length - 2;

@@ -29,7 +29,7 @@ export interface UndescribedFile {
 	readonly header: readonly string[];
 	/** The number of records, rounded up to two digits. */
 	readonly publicRows: number;
-	/** Reads all records, in bounded memory apart from two bytes a record for each column of whole numbers. */
+	/** Reads all records. Memory is bounded, except for two bytes per record for each integer column. */
 	tally(plan: MeasuringPlan): Promise<FileTallies>;
 }
 
@@ -37,7 +37,10 @@ type CellReader = (cell: string) => void;
 
 const LIMITS = { threads: 1, memoryMiB: 512 };
 
-/** Opens a file for the time of `use`. @throws AlthingError `data.*` of a file that cannot be read */
+/**
+ * Opens a file for the duration of `use`.
+ * @throws AlthingError `data.*` if the file cannot be read
+ */
 export async function withUndescribedFile<T>(
 	file: NamedFile,
 	stated: StatedFormats,

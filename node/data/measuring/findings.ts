@@ -29,14 +29,17 @@ export type Findings = ReadonlyMap<string, Declaration>;
 type Release = (histogram: SparseHistogram, selection: Selection) => SparseHistogram;
 
 const DAY_MS = 86_400_000;
-/** A numeric label with more selected values than these is a quantity. */
+/** A numeric label with more selected values than this is treated as a quantity. */
 const MAX_NUMERIC_CLASSES = 20;
 /** A numeric label is also a quantity if its selected values cover less than this share of its numbers. */
 const MIN_CLASS_COVERAGE = 0.8;
-/** Consecutive pairs per number above which a column holds row numbers: between a fifth and a half. */
+/**
+ * A column with more consecutive pairs per number than this holds row numbers. The threshold is between a
+ * fifth and a half.
+ */
 export const ROW_NUMBER_PAIRS = 0.3;
 
-/** The differentially private measurement. Charge the plan before this is called. */
+/** Measures the columns with differential privacy. The caller must charge the plan first. */
 export function measureColumns(plan: MeasuringPlan, tallies: FileTallies): Findings {
 	return findingsBy(plan, tallies, selectPartitions);
 }
@@ -66,7 +69,10 @@ function findingsBy(plan: MeasuringPlan, tallies: FileTallies, release: Release)
 	);
 }
 
-/** Two releases where bounds are sought: a cell counts either between edges or as a value; and the consecutive pairs. */
+/**
+ * Makes two releases if bounds are needed. In one, each cell counts toward either a range or a value. The
+ * other is the number of consecutive pairs.
+ */
 function featureFinding(
 	{ findsBounds, selection }: MeasuredColumn,
 	tally: ColumnTally,
@@ -91,7 +97,7 @@ function featureFinding(
 	return { kind: "date", bounds: [isoDate(dates.bounds[0]), isoDate(dates.bounds[1])] };
 }
 
-/** Two releases where bounds are sought: the values, and the cells between the edges of numbers. */
+/** Makes two releases if bounds are needed: one for the values and one for the numeric range cells. */
 function labelFinding(
 	{ findsBounds, selection }: MeasuredColumn,
 	tally: ColumnTally,

@@ -1,11 +1,11 @@
 /** Counts of the frequent values of a column in bounded memory (Misra, Gries 1982). */
 
-/** Values that are counted at a time. */
+/** The number of distinct values counted at a time. */
 export const COUNTED_VALUES = 20_000;
 
 /**
- * After n values it holds every value that came more than n / {@link COUNTED_VALUES} times. Where it had to forget
- * others, the counts are too low: then call {@link recount} and add all values once more.
+ * After n values, holds every value that occurred more than n / {@link COUNTED_VALUES} times. If it had to
+ * evict others, the counts are too low. In that case, call {@link recount} and add all values again.
  */
 export class FrequentValues {
 	readonly counts = new Map<string, number>();

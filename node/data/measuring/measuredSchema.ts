@@ -10,7 +10,7 @@ import { isYesOrNo } from "../describing/publicWords.ts";
 import type { Findings } from "./findings.ts";
 import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";
 
-/** Selected categories of one column that get an input of their own, at most. */
+/** The maximum number of selected categories per column that get their own input. */
 export const MAX_CATEGORIES = 1000;
 
 /**
@@ -45,7 +45,7 @@ export function schemaOf(
 	};
 }
 
-/** The label of a schema; undefined where neither bounds nor two classes are known. */
+/** Returns the schema's label, or undefined if neither bounds nor two classes are known. */
 export function labelOf(
 	column: string,
 	declared: Declaration | undefined,
@@ -58,7 +58,7 @@ export function labelOf(
 	return { kind: "class", column, classes: known.values.toSorted(), ...otherwise };
 }
 
-/** A feature of a schema; undefined for a column that is left out. */
+/** Returns a schema feature, or undefined if the column is left out. */
 export function featureOf(name: string, known: Declaration | undefined): FeatureColumn | undefined {
 	const unreadable = "missing";
 	switch (known?.kind) {

@@ -30,7 +30,7 @@ export interface MeasuringRequest {
 
 export interface MeasuredColumn {
 	readonly name: string;
-	/** Whether it may turn out to hold numbers or dates. If so it has two releases, otherwise one. */
+	/** Whether the column may hold numbers or dates. If so, it needs two releases instead of one. */
 	readonly findsBounds: boolean;
 	/** The parameters of each of its releases. */
 	readonly selection: Selection;
@@ -39,7 +39,7 @@ export interface MeasuredColumn {
 export interface MeasuringPlan extends MeasuringRequest {
 	/** The file has too few records to find bounds: they must be declared. */
 	readonly isSmall: boolean;
-	/** Empty where nothing is measured and nothing charged. */
+	/** The columns to measure. If empty, nothing is charged. */
 	readonly columns: readonly MeasuredColumn[];
 	/** The noise multiplier of the single Gaussian mechanism to which all releases compose. */
 	readonly noiseMultiplier: number;
@@ -49,11 +49,14 @@ export interface MeasuringPlan extends MeasuringRequest {
 	readonly selectionDelta: number;
 }
 
-/** The thresholds' part of delta. A budget account keeps only 2^-10 of its delta for such terms, over all runs. */
+/**
+ * The fraction of delta spent on thresholds. A budget account reserves only 2^-10 of its delta for such terms
+ * across all runs.
+ */
 const SELECTION_SHARE = 1e-3;
-/** Records per sigma from which a cell with a third of the records is found reliably. */
+/** The minimum records per sigma to reliably find a cell that holds a third of the records. */
 const ROWS_PER_SIGMA_FOR_BOUNDS = 20;
-/** Records per sigma from which a value that half of the records have is found reliably. */
+/** The minimum records per sigma to reliably find a value shared by half of the records. */
 const ROWS_PER_SIGMA_FOR_VALUES = 14;
 
 /**

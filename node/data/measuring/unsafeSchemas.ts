@@ -1,9 +1,10 @@
 /**
- * Retires the schemas that earlier versions of `althing train` derived from records without protection: provisional ones,
- * with every value of the file, and measured ones, with categories in the order of the records.
+ * Retires the schemas that earlier versions of `althing train` derived from records without protection.
+ * Provisional schemas list every value in the file, and measured schemas list categories in record order.
  *
- * Nothing marks them, so they are recognized by their exact form and by the traces of their making. The dataset is
- * removed as by `data remove`, so its budget account stays spent, and the next `althing train` measures the file again.
+ * These schemas carry no marker, so they are recognized by their exact form and by the traces that creating
+ * them left. The dataset is removed as by `data remove`, so its budget stays spent, and the next `althing
+ * train` measures the file again.
  */
 import { z } from "zod";
 import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
@@ -23,15 +24,15 @@ type CategoryColumn = Extract<FeatureColumn, { kind: "category" }>;
 const doneSchema = z.strictObject({ at: z.string() });
 const DONE = "unsafe-schemas";
 const REMOVED = "removed/";
-/** The earlier command's bounds of a column that was not measured yet, and how much of a file it listed. */
+/** The bounds that the earlier command gave to an unmeasured column, and how much of a file it listed. */
 const ANY_NUMBER = 3e38;
 const ANY_DATE = "0001-01-01";
 const LISTED_ROWS = 1_000_000;
 const LISTED_VALUES = 1000;
-/** Its first histogram followed the registration within this time. */
+/** The earlier command ran its first histogram within this time after registration. */
 const MEASURED_WITHIN_MS = 60_000;
 const RARE_COUNT = 5;
-/** Lists with this many possible orders do not have the file's by chance. */
+/** Lists with this many possible orders do not match the file's order by chance. */
 const MANY_ORDERS = 1e4;
 
 /** Runs once for a store, before its datasets are opened. @returns the names of the datasets that were removed */
@@ -44,7 +45,7 @@ export async function retireUnsafeSchemas(store: Stores): Promise<string[]> {
 	);
 	const histogramTimes = candidates.size === 0 ? new Map<string, number[]>() : await histogramTimesOf(store);
 	const retired: string[] = [];
-	// Registered ones first: the removed record of the same name is evidence about them.
+	// Process registered datasets first, because the removed record with the same name is evidence about them.
 	for (const [key, dataset] of [...candidates].sort(
 		([a], [b]) => Number(a.startsWith(REMOVED)) - Number(b.startsWith(REMOVED)),
 	)) {
@@ -61,7 +62,7 @@ export async function retireUnsafeSchemas(store: Stores): Promise<string[]> {
 				? listsValues(dataset.description) || hasIdentifier(dataset.description)
 				: await isProvisional(dataset, times);
 		if (!isUnsafe) continue;
-		// In this order a crash leaves a dataset that is recognized again, or none.
+		// With this order, a crash leaves either a dataset that is recognized again or no dataset.
 		if (before === undefined) await collection.put(`${REMOVED}${name}`, withoutValues(dataset));
 		await store.audit.append({ type: "data.removed", dataset: name, facts: {} });
 		await collection.delete(name);
@@ -95,7 +96,7 @@ function hasTrainForm({
 	);
 }
 
-/** Times of the Gaussian histograms that were asked of each dataset, in ms since 1970. */
+/** Returns the times of each dataset's Gaussian histogram queries, in ms since 1970. */
 async function histogramTimesOf({ mechanismExecutions }: Stores): Promise<Map<string, number[]>> {
 	const times = new Map<string, number[]>();
 	for await (const [, { budgetId, mechanism, parameters, executedAt }] of mechanismExecutions.entries(
@@ -142,7 +143,8 @@ async function isProvisional(
 		)
 	)
 		return false;
-	// The lists are the file's. An operator may have written short ones so by chance: one more sign is not enough.
+	// The lists match the file. An operator may have written matching short lists by chance, so one more sign
+	// is not enough.
 	const hasRareValue = inFile.flat().some(([, count]) => count < RARE_COUNT);
 	const orders = categories
 		.flatMap(({ values }) => values.map((_, i) => i + 1))
@@ -208,7 +210,7 @@ function listsValues(description: DatasetSchema): boolean {
 	return categoriesOf(description).length > 0 || (classes.length > 0 && !isPair);
 }
 
-/** The earlier command took row numbers for features, and the next run would use its schema again. */
+/** The earlier command treated row numbers as features, and the next run would reuse its schema. */
 function hasIdentifier({ features }: DatasetSchema): boolean {
 	return columnsOf(features).some(({ name }) => isIdentifierName(name));
 }

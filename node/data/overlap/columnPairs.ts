@@ -6,9 +6,12 @@ export type Pair = readonly [earlier: number, added: number];
 
 /** A column whose values hardly occur in the other one was rescaled or replaced. */
 const MIN_COMMON_VALUES = 0.1;
-/** Paired columns are left out in this many groups, one at a time, in case some were edited. */
+/**
+ * Paired columns are split into this many groups. Each group is left out in turn, in case its columns were
+ * edited.
+ */
 const GROUPS = 8;
-/** Numbers of the most changed columns that are left out together. */
+/** How many of the most changed columns to leave out together. */
 const MAX_CHANGED = [1, 2, 3, 4];
 
 /** Sets of column pairs to compare rows on, the most likely first, each in the earlier table's column order. */

@@ -3,7 +3,7 @@
  * chance.
  */
 
-/** How many rows have each key, a key being the digest of some columns of a row. */
+/** The number of rows with each key. A key is the digest of some columns of a row. */
 export type Tally = ReadonlyMap<number, number>;
 
 /** Rows of one table, prepared for lookup in another. */
@@ -19,7 +19,7 @@ export interface Probe {
 }
 
 const MIN_MATCHES = 8;
-/** With this much entropy, a few matches among rows that never repeat are no accident. */
+/** With this much entropy, even a few matches among non-repeating rows are not coincidental. */
 const DISTINCTIVE_BITS = 32;
 /** Margins are set on square roots of counts, whose standard deviation is 1/2. */
 const MARGIN = 2;

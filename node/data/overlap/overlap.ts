@@ -9,9 +9,9 @@ import { containment, countsAgree } from "./evidence.ts";
 import { keyReader, Projection } from "./projection.ts";
 import { DIGEST_RANGE, rowHash, type Sketch, type SourceLayout, Tokenizer } from "./sketch.ts";
 
-/** Fraction of the smaller table's records from which two tables share a budget. */
+/** Two tables share a budget if they overlap in at least this fraction of the smaller table's records. */
 export const MIN_OVERLAP = 0.2;
-/** Two samples decide only if this many of their rows would match at {@link MIN_OVERLAP}. */
+/** Two samples are conclusive only if this many of their rows would match at {@link MIN_OVERLAP}. */
 const MIN_EXPECTED_MATCHES = 100;
 /** Pairings of columns that a pass tries for each earlier table. */
 const PAIRINGS_IN_A_PASS = 4;
@@ -67,7 +67,7 @@ class Comparison {
 	readonly #earlier: Sketch;
 	readonly #added: Sketch;
 	readonly #pairs: readonly Pair[];
-	/** A shared record is in both samples or in neither, below the lower threshold. */
+	/** Whether a shared record below the lower threshold is in either both samples or neither. */
 	readonly #isCoordinated: boolean;
 
 	constructor(hash: SipHash, earlier: Sketch, added: Sketch, pairs: readonly Pair[]) {
@@ -124,7 +124,7 @@ class Comparison {
 		const [earlier, added] = [this.#earlier, this.#added];
 		if (this.#isCoordinated) return (digest) => digest < Math.min(earlier.threshold, added.threshold);
 		if (rateOf(earlier) === 1 || rateOf(added) === 1) return () => true;
-		// Identical rows are sampled together: counted as independent finds, a few would look like many.
+		// Identical rows are sampled together. Counting them as independent matches would overstate the evidence.
 		const identical = new Set(earlier.digests).intersection(new Set(added.digests));
 		return (digest) => !identical.has(digest);
 	}

@@ -3,7 +3,7 @@ import type { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { Probe, Tally } from "./evidence.ts";
 import type { Sketch } from "./sketch.ts";
 
-/** Rows that are searched for another value of a decoy's column. */
+/** The number of rows searched for a different value of a decoy's column. */
 const DONOR_ROWS = 64;
 
 /** @returns the digest of some columns of the row at an offset */
@@ -51,7 +51,7 @@ export class Projection {
 		this.#columns = columns;
 	}
 
-	/** @param isAlone the columns are all that one of the tables has, such as a list of identifiers */
+	/** @param isAlone whether one of the tables has only these columns, such as a list of identifiers */
 	probe(isAlone: boolean): Probe {
 		const rarest = [...this.tally.values()].reduce(
 			(min, count) => Math.min(min, count),
@@ -71,7 +71,7 @@ export class Projection {
 		const decoyOf = (key: number) => {
 			const row = this.#rows.get(key)!;
 			const tokens = detail.tokens.slice(row * width, (row + 1) * width);
-			// Rows are ordered by digest, so the following ones are random ones.
+			// Rows are ordered by digest, so the following rows are effectively random.
 			const donated = (step: number, column: number) =>
 				detail.tokens[((row + step) % digests.length) * width + column]!;
 			let step = 1;

@@ -16,7 +16,7 @@ const MAX_CELLS = 2 ** 18;
 /** In a wider table, the columns with the smallest keyed name hashes are sketched. */
 const MAX_COLUMNS = 1024;
 const PROFILE_VALUES = 64;
-/** Small enough for the engine to keep as integers in a Map. */
+/** Small enough for the JavaScript engine to store as integers in a Map. */
 const PROFILE_RANGE = 2 ** 30;
 
 export interface Sketch {
@@ -46,7 +46,10 @@ export interface ColumnProfile {
 	readonly threshold: number;
 	/** Hash of a value, and the fraction of rows that have it. */
 	readonly shares: readonly (readonly [number, number])[];
-	/** Row numbers, serial ids or consecutive days: unrelated tables agree on them. */
+	/**
+	 * Whether the column holds row numbers, serial ids or consecutive days, which also match in unrelated
+	 * tables.
+	 */
 	readonly isCounter: boolean;
 }
 
@@ -201,7 +204,7 @@ export function sketchOfDigests(key: Uint8Array, digests: Uint32Array): Sketch {
 	const records = digests.length / DIGEST_WORDS;
 	for (let first = 0; first < records; first += DIGEST_CHUNK_ROWS) {
 		const length = Math.min(DIGEST_CHUNK_ROWS, records - first);
-		// Negative, so that no piece is taken for the code of a word.
+		// The pieces are negative, so that none is mistaken for the code of a word.
 		const piece = (i: number) =>
 			Float32Array.from({ length }, (_, row) => -(digests[(first + row) * DIGEST_WORDS + i]! >>> 8));
 		builder.add(pieces.map(piece), length);

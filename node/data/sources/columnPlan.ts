@@ -62,7 +62,7 @@ export class ColumnPlan {
 	/** @returns the index of the buffer for a column's raw codes */
 	value(place: number): number {
 		if (this.#isNumeric(place)) return this.#number(place, legacyRawNumber);
-		// Stored splits rest on the engine's own text of a zoned timestamp, not on its local time.
+		// Stored splits depend on the engine's own text for a zoned timestamp, not on its local time.
 		const { sqlName: name, type } = this.#table.columns[place]!;
 		return this.#text(this.#wanted(textSql({ sqlName: name, type })), legacyRawCodeOf(this.#table.notation));
 	}

@@ -13,7 +13,7 @@ import { refuseOpenToOthers } from "../../keystore/permissions.ts";
 export const databaseCredentialsSchema = z.strictObject({
 	user: z.string().min(1),
 	password: z.string(),
-	/** PEM file with the certificate authority of the server; the system's authorities where it is left out. */
+	/** A PEM file with the server's certificate authority. Defaults to the system's authorities. */
 	certificateAuthority: z.string().min(1).optional(),
 });
 

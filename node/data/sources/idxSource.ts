@@ -12,7 +12,7 @@ function labelsBeside(images: string): string {
 	return images.replace(/images([-.])idx3/, "labels$1idx1");
 }
 
-/** @throws AlthingError `data.*` of either file, `data.wrong_feature_count` */
+/** @throws AlthingError `data.*` for either file, `data.wrong_feature_count` */
 export function openIdx(path: string, description: DatasetSchema): RecordSource {
 	const labelsPath = labelsBeside(path);
 	if (labelsPath === path)

@@ -10,7 +10,7 @@ import { countJsonRecords } from "../files/jsonScan.ts";
 import { textFormat, textFormatSchema } from "../files/textFormat.ts";
 import type { RemoteSettings } from "./remoteSource.ts";
 
-/** Absent where the dataset was registered with one notation for all its columns. */
+/** Absent if the dataset was registered with one notation for all columns. */
 const formats = decidedFormatsSchema.optional();
 
 const fileLocationSchema = z.strictObject({
@@ -109,7 +109,7 @@ export async function requireUnchanged(location: StreamedLocation): Promise<void
 		throw changed(`Data file ${location.path}`);
 }
 
-/** Size and time of a file. */
+/** Returns a file's size and modification time. */
 export async function stampOf(
 	path: string,
 ): Promise<{ readonly sizeBytes: number; readonly modifiedMs: number }> {

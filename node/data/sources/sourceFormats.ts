@@ -68,7 +68,8 @@ export async function withFormats(
 	// Blank rows are left out after their cells are parsed, so the evidence has not seen them.
 	if (location.kind !== "csv" || location.format?.blankRows !== "none")
 		return { location: { ...location, formats }, warnings };
-	// The engine parses plain numbers faster than they are read as texts, but knows one decimal mark for a file.
+	// The engine parses plain numbers faster than reading them as text, but supports only one decimal mark per
+	// file.
 	const parsed = new Set(plain[location.format?.decimal === "," ? "comma" : "point"]);
 	const unparsed = described.filter(({ as, place }) => as.kind === "number" && !parsed.has(place));
 	return { location: { ...location, formats, texts: unparsed.map(({ place }) => place) }, warnings };

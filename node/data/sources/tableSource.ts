@@ -23,9 +23,9 @@ import { tableTexts, textSql } from "./engine/tableTexts.ts";
 const ENGINE_CHUNK_ROWS = bindings.vector_size();
 
 export interface TableSourceOptions {
-	/** Hand out {@link ColumnChunk.raw}. */
+	/** Whether to return {@link ColumnChunk.raw}. */
 	readonly raw: boolean;
-	/** Hand out {@link ColumnChunk.cells}. */
+	/** Whether to return {@link ColumnChunk.cells}. */
 	readonly cells?: boolean;
 	/** Read only the key columns. */
 	readonly keysOnly?: boolean;
@@ -157,7 +157,9 @@ export class TableSource implements RecordSource {
 
 type Copied = Pick<Asked, "reader"> & { readonly codes: readonly Floats[] };
 
-/** Copies a chunk out of the engine's memory, which goes with the chunk. Numbers are decoded afterwards. */
+/**
+ * Copies a chunk out of the engine's memory, which is freed with the chunk. Numbers are decoded afterward.
+ */
 function copyColumns(chunk: DataChunk, rows: number, columns: readonly Copied[]): void {
 	for (const [column, { reader, codes }] of columns.entries()) {
 		const vector = bindings.data_chunk_get_vector(chunk, column);

@@ -15,7 +15,7 @@ export interface BatchSchedule {
 	readonly roundsAPass: number;
 }
 
-/** A pass that collects batches of rounds to come. */
+/** A pass that collects the batches for upcoming rounds. */
 interface Planning {
 	readonly firstRound: number;
 	readonly endRound: number;
@@ -94,7 +94,7 @@ function covers(planning: Planning | undefined, round: number): boolean {
 	return planning !== undefined && planning.firstRound <= round && round < planning.endRound;
 }
 
-/** Whether the round's batches are planned and not taken. */
+/** Whether the round's batches are planned and still unused. */
 async function offers(
 	planning: Planning | undefined,
 	round: number,

@@ -99,7 +99,7 @@ export interface Surveyed {
 	readonly trainingRows: number;
 	readonly heldOutRows: number;
 	readonly summary: DataSummary;
-	/** Present if a key for it was given. */
+	/** The sketch, present if a sketch key was given. */
 	readonly sketch: Sketch | undefined;
 }
 

@@ -42,7 +42,7 @@ export class StreamThread {
 	}
 
 	/**
-	 * Runs a task beside those under way. Rejects with its own error, `workers.crashed`, or
+	 * Runs a task concurrently with any others. Rejects with the task's own error, `workers.crashed`, or
 	 * `data.pass_ended` once the thread is asked to end.
 	 */
 	run(task: StreamTask): Promise<StreamResult> {

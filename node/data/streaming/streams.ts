@@ -18,7 +18,7 @@ import type { TrainingPlan } from "../../../src/techniques/training/plan/trainin
 import type { RegisteredStream, StreamResult, StreamTask, Surveyed, SurveyedSet } from "./streamTasks.ts";
 import { StreamThread } from "./streamThread.ts";
 
-/** A thread that has read a small file is likely to be asked for the next one. */
+/** A thread that has read a small file is likely to be needed for the next one. */
 const IDLE_MS = 20_000;
 
 export class DataStreams {
@@ -30,7 +30,7 @@ export class DataStreams {
 	#stopped = false;
 
 	/**
-	 * A round's batches and sums, computed in the job's own thread.
+	 * Computes a round's batches and sums in the job's own thread.
 	 * @throws AlthingError `data.*`, `learning.*`
 	 */
 	async round(
@@ -136,7 +136,10 @@ export class DataStreams {
 		return answer(await this.#once({ kind: "tally", set, question }), "sums").sums;
 	}
 
-	/** A pass over keys. @throws AlthingError `data.*`, `psi.same_keys` */
+	/**
+	 * Runs a pass over the keys.
+	 * @throws AlthingError `data.*`, `psi.same_keys`
+	 */
 	async overKeys<Kind extends KeyPass["kind"]>(
 		set: RegisteredStream,
 		pass: KeyPass<Kind>,

@@ -110,7 +110,7 @@ function requireRecords(
 		});
 	const problem = unusable(name, summary, description);
 	if (problem === undefined) return;
-	// The likely cause is then that the columns are in another order.
+	// In that case, the columns are probably in a different order.
 	const order =
 		location.kind === "csv" && location.format?.header === "none" && headerlessWarning(location.format);
 	throw order ? new AlthingError(problem.code, `${problem.message} ${order}`, problem.facts) : problem;

@@ -1,6 +1,6 @@
 /**
  * The node's alerts. Causes (causes/) become durable alerts (alertStore.ts), which each route's outbox sends
- * (outbox.ts, routes/). Sources and routes run side by side, so that a slow one delays no other.
+ * (outbox.ts, routes/). Sources and routes run concurrently, so a slow one does not delay the others.
  */
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -18,7 +18,7 @@ import { Poll, type PollOptions } from "./causes/poll.ts";
 import { Outbox } from "./outbox.ts";
 import { transportOf } from "./routes/transports.ts";
 
-/** A list does not wait longer for a source, such as the first assessment of a long log. */
+/** The longest that listing alerts waits for a source, such as the first assessment of a long log. */
 const LONGEST_WAIT_MS = 3000;
 const FAILING_MS = 600_000;
 const EAGER = { busyMs: 0, idleMs: 600_000 };

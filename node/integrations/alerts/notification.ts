@@ -7,7 +7,10 @@ import { RULES } from "../../api/operations/alertRules.ts";
 import { ROUTE_NAME } from "../../config/alerts.ts";
 import type { Alert } from "./alert.ts";
 
-/** Ids of jobs and peers come from hashes and keys, the next two from the catalogs, the last from node.yaml. */
+/**
+ * The allowed form of each label. Job and peer ids come from hashes and keys, checks and attestations from
+ * the catalogs, and routes from node.yaml.
+ */
 const LABEL_FORMS: Readonly<Record<string, RegExp>> = {
 	job: /^[0-9a-f]{16,64}$/,
 	peer: /^12D3KooW[1-9A-Za-z]{44}$/,
@@ -51,7 +54,7 @@ export function notificationOf(
 
 export type Notification = ReturnType<typeof notificationOf>;
 
-/** The same at every attempt, so that receivers can drop repeats. */
+/** Returns an id that is the same for every attempt, so that receivers can drop duplicates. */
 export function idOf({ alert, state }: Notification): string {
 	return `${alert}-${state}`;
 }
@@ -60,7 +63,7 @@ export function timeOf({ firedAt, resolvedAt }: Notification): string {
 	return resolvedAt ?? firedAt;
 }
 
-/** CloudEvents 1.0, JSON format. */
+/** Serializes a notification as CloudEvents 1.0 JSON. */
 export function cloudEventOf(notification: Notification): string {
 	return JSON.stringify({
 		specversion: "1.0",

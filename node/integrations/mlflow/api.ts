@@ -8,7 +8,7 @@ import type { MlflowRequest, Transport } from "./transport.ts";
 type Texts = Readonly<Record<string, string>>;
 export type RunStatus = "SCHEDULED" | "RUNNING" | "FINISHED" | "FAILED" | "KILLED";
 
-/** Ids go into filters, paths and terminals. */
+/** Ids are restricted because they appear in filters, paths and terminal output. */
 const id = z.string().regex(/^[\w-]{1,64}$/);
 const anything = z.object({});
 const version = z.object({ name: z.string(), version: id });
@@ -41,13 +41,16 @@ export class MlflowApi {
 	readonly #transport: Transport;
 	readonly #job: string | undefined;
 
-	/** @param job under which the audit log has the requests */
+	/** @param job the job under which the audit log records the requests */
 	constructor(transport: Transport, job?: string) {
 		this.#transport = transport;
 		this.#job = job;
 	}
 
-	/** Its id; it is created if missing. @throws AlthingError `mlflow.deleted_experiment` */
+	/**
+	 * Returns the experiment's id, creating the experiment if it is missing.
+	 * @throws AlthingError `mlflow.deleted_experiment`
+	 */
 	async experiment(name: string): Promise<string> {
 		const named = z.object({ experiment_id: id });
 		const answer = z.object({ experiment: named.extend({ lifecycle_stage: z.string() }) });
@@ -63,7 +66,10 @@ export class MlflowApi {
 		);
 	}
 
-	/** The run that has these tags, even a deleted one. @param tags without quotation marks */
+	/**
+	 * Finds the run with these tags, even if it was deleted.
+	 * @param tags must not contain quotation marks
+	 */
 	async findRun(experiment: string, tags: Texts): Promise<Run | undefined> {
 		const filter = pairs(tags)
 			.map(({ key, value }) => `tags.\`${key}\` = '${value}'`)
@@ -100,7 +106,7 @@ export class MlflowApi {
 			await this.#post("parameters", "runs/log-batch", { run_id, params }, anything);
 	}
 
-	/** At most 1,000 metrics and tags together. MLflow stores the tags last. */
+	/** Logs at most 1,000 metrics and tags in total. MLflow stores the tags last. */
 	async logMetrics({ id: run_id }: Run, metrics: readonly Metric[], tags: Texts): Promise<void> {
 		await this.#post("metrics", "runs/log-batch", { run_id, metrics, tags: pairs(tags) }, anything);
 	}
@@ -114,14 +120,14 @@ export class MlflowApi {
 		);
 	}
 
-	/** The version of this registered model that came of the run. */
+	/** Finds the version of this registered model that the run produced. */
 	async findVersion(name: string, { id: runId }: Run): Promise<string | undefined> {
 		const answer = z.object({ model_versions: z.array(version).default([]) });
 		const found = await this.#get("model-versions/search", { filter: `run_id = '${runId}'` }, answer);
 		return found.model_versions.find((one) => one.name === name)?.version;
 	}
 
-	/** Creates the registered model too, if it is missing. */
+	/** Creates a model version, and the registered model if it is missing. */
 	async createVersion(
 		name: string,
 		{ id: run_id, artifactUri }: Run,

@@ -31,7 +31,7 @@ const SECTIONS = [
 	"compression",
 	"robustness",
 ];
-/** Divided by the sampling rate, it is about the number of records. */
+/** Dividing this setting by the sampling rate gives roughly the number of records. */
 const EXPECTED_BATCH = "training.expectedBatch";
 /**
  * The keys of these mappings are user-chosen, such as column names, and MLflow may reject them in a parameter
@@ -119,7 +119,7 @@ function heldOutValues(view: RoundView): Record<string, number | undefined> {
 	};
 }
 
-/** At most eleven for each round. Steps count from 1. */
+/** Returns at most eleven metrics per round. Steps start at 1. */
 export function metricsOf(
 	{ localMetrics }: Pick<JobDetail, "localMetrics">,
 	rounds: readonly RoundView[],

@@ -27,7 +27,7 @@ export interface Outcome {
 	readonly run: Run;
 	/** URI of the registered version. */
 	readonly model?: string;
-	/** Why there will be none. */
+	/** The reason why no version will be registered. */
 	readonly reason?: string;
 }
 
@@ -101,7 +101,7 @@ async function sendModel(
 	const { api, config } = parts;
 	if (!hasGlobalModel(job)) return { reason: "Its models are personal and stay at the node." };
 	const folder = `${artifactFolder(run)}/${MODEL_FOLDER}`;
-	// The federation signs a little after the job's end, so often after the version was registered.
+	// The federation signs shortly after the job ends, which is often after the version is registered.
 	for (const file of model.signature === undefined ? [] : signatureFiles(model.signature))
 		await api.upload(folder, file);
 	const name = config.modelPrefix + job.name;
@@ -130,7 +130,7 @@ async function sendModel(
 	return { model: uri };
 }
 
-/** @returns a reason too, where MLflow could not load the files */
+/** @returns the files, and a reason if MLflow could not load them */
 async function exported(
 	model: ModelDetail,
 	{ rpc, egress }: RunParts,
@@ -138,7 +138,7 @@ async function exported(
 	async function filesIn(format: "onnx" | "safetensors"): Promise<readonly ModelFile[]> {
 		const files = await rpc.modelFiles({ model: model.id, format });
 		const { name: file, bytes } = files[0]!;
-		// Reports and requests for erasure find copies of a model by this entry.
+		// Reports and erasure requests use this entry to find copies of a model.
 		const facts = { model: model.id, format, file, sha256: toHex(sha256(bytes)), sizeBytes: bytes.length };
 		await egress.enter({ type: "model.exported", actor: "mlflow", job: model.job, facts });
 		return files;

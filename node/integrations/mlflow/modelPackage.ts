@@ -5,15 +5,18 @@ import { stringify } from "yaml";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { ModelDetail } from "../../api/jobs/models.ts";
 
-/** Among a run's artifacts. */
+/** The model's folder within a run's artifacts. */
 export const MODEL_FOLDER = "model";
-/** Python loads a module once for all models of a process: a loader that behaves otherwise needs another name. */
+/**
+ * Python loads a module once for all models in a process, so a loader with different behavior needs a
+ * different name.
+ */
 const LOADER = "althing_onnx_v2";
-/** The package's root, seen from this file, or in a build from dist/. */
+/** The package root, relative to this file or, in a build, to dist/. */
 const ROOT = join(import.meta.dirname, import.meta.url.endsWith(".js") ? ".." : "../../..");
 const PYTHON_VERSION = "3.11";
 const REQUIREMENTS = ["mlflow", "numpy", "onnxruntime>=1.18", "pandas"];
-/** The column in MLflow's database has 5,000 characters. */
+/** MLflow's database column holds 5,000 characters. */
 const LONGEST_DESCRIPTION = 4900;
 
 /** Returns the files that accompany model.onnx. */
@@ -57,7 +60,10 @@ export async function packageFiles(
 	return Object.entries(texts).map(([name, text]) => ({ name, bytes: Buffer.from(text) }));
 }
 
-/** Inputs are of type `any`: for `double` MLflow would refuse a column of whole numbers. The loader checks the cells. */
+/**
+ * Inputs have type `any`, because MLflow would reject an integer column for `double`. The loader checks the
+ * cells.
+ */
 function signatureOf({ features, label }: DatasetSchema): { inputs: string | null; outputs: string } {
 	const column = (type: string, name: string) => ({ type, name, required: true });
 	const outputs =

@@ -41,7 +41,7 @@ export class MlflowTracking implements MlflowService {
 	readonly #transport: Transport;
 	readonly #egress: EgressLog;
 	readonly #sent: Collection<z.infer<typeof sentSchema>>;
-	/** Begins the keys of `#sent`: another server or experiment gets everything anew. */
+	/** The prefix of the keys in `#sent`, so that everything is resent to a different server or experiment. */
 	readonly #destination: string;
 	readonly #backlog = new Backlog();
 	readonly #obstacles = new Map<
@@ -121,7 +121,7 @@ export class MlflowTracking implements MlflowService {
 		this.#wake();
 	}
 
-	/** The oldest first, so that versions are numbered in the order of their jobs. */
+	/** Marks the oldest jobs first, so that versions are numbered in job order. */
 	async #markUnsent(): Promise<void> {
 		for (const { id, state, round, singleOrganization } of (await this.#trainings()).reverse()) {
 			const sent = await this.#sent.get(this.#destination + id);
@@ -190,7 +190,7 @@ export class MlflowTracking implements MlflowService {
 		const isSigned = model?.signature !== undefined;
 		const sent = await this.#sent.get(this.#destination + job.id);
 		const isSame = sent?.status === status && sent.rounds === rounds && sent.isSigned === isSigned;
-		// After a failure MLflow may have more than it has confirmed.
+		// After a failure, MLflow may have stored more than it confirmed.
 		if (isSame && !this.#obstacles.has(job.id)) return;
 		const api = new MlflowApi(this.#transport, job.id);
 		const { run, ...outcome } = await updateRun(job, model, { config, api, rpc, egress: this.#egress });

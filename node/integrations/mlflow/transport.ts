@@ -10,11 +10,11 @@ import { type HttpRequest, sendHttp } from "../outbound/http.ts";
 
 export interface MlflowRequest {
 	readonly method: HttpRequest["method"];
-	/** Below /api/2.0/, with the query. */
+	/** The path under /api/2.0/, including the query string. */
 	readonly path: string;
 	/** A file, or JSON. */
 	readonly body?: Uint8Array | object;
-	/** These three are for the audit log. */
+	/** This field and the next two are for the audit log. */
 	readonly content: "lookup" | "experiment" | "run" | "parameters" | "metrics" | "file" | "model";
 	readonly reference?: string;
 	readonly job?: string | undefined;
@@ -66,7 +66,7 @@ export class Transport {
 	}
 
 	async #enter({ path, content, reference, job }: MlflowRequest, bytes: Uint8Array): Promise<void> {
-		// Off the event loop: a model may be large.
+		// Hash off the event loop, because a model may be large.
 		const sha256 = toHex(new Uint8Array(await subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>)));
 		const destination = new URL(this.url).origin;
 		const facts = { integration: "mlflow", destination, content, reference, sizeBytes: bytes.length, sha256 };

@@ -7,7 +7,7 @@ import ipaddr from "ipaddr.js";
 import { AlthingError } from "../../../crypto/error.ts";
 
 const PRIVATE_RANGES = new Set(["loopback", "private", "carrierGradeNat", "uniqueLocal"]);
-/** Metadata services of clouds that are not link-local: AWS (two), Google, Alibaba, Azure. */
+/** Cloud metadata addresses that are not link-local: AWS (two), Google, Alibaba and Azure. */
 const METADATA = new Set([
 	"fd00:ec2::254",
 	"fd00:ec2::23",

@@ -22,7 +22,7 @@ export interface Dialer {
 const systemDialer: Dialer = { resolve: (host) => lookup(host, { all: true }), dial: connect };
 
 export interface Outbound {
-	/** The data directory, where relative paths begin. */
+	/** The data directory, against which relative paths are resolved. */
 	readonly directory: string;
 	readonly signal: AbortSignal;
 	/** The timeout of the whole exchange. Defaults to 15 s. */
@@ -33,7 +33,7 @@ export interface Outbound {
 export interface Server extends Destination {
 	readonly host: string;
 	readonly port: number;
-	/** With `starttls` the exchange must begin TLS itself, with the options that it is given. */
+	/** With `starttls`, the exchange must start TLS itself, using the options that it receives. */
 	readonly security: "tls" | "starttls" | "none";
 	/** PEM, for mutual TLS. */
 	readonly identity?: { readonly cert: string; readonly key: string } | undefined;
@@ -101,7 +101,7 @@ async function tlsOptions(server: Server, directory: string): Promise<Connection
 	return {
 		host,
 		minVersion: "TLSv1.2",
-		// Whatever NODE_TLS_REJECT_UNAUTHORIZED says.
+		// Always verify, regardless of NODE_TLS_REJECT_UNAUTHORIZED.
 		rejectUnauthorized: true,
 		...(isIP(host) === 0 && { servername: host }),
 		...(certificateAuthority !== undefined && {

@@ -7,10 +7,13 @@ import { resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 
 const MAX_BYTES = 2 ** 20;
-/** The group may read: that is how Kubernetes hands a secret to a user other than root. */
+/** Group read access is allowed, because Kubernetes uses it to give a secret to a non-root user. */
 const FORBIDDEN_SECRET_MODE = 0o027;
 
-/** A secret, without the end of its last line. @throws AlthingError `egress.bad_file`, which never quotes the file */
+/**
+ * Reads a secret and strips its final line ending.
+ * @throws AlthingError `egress.bad_file`, which never quotes the file
+ */
 export function readSecret(directory: string, file: string): Promise<string> {
 	return read(resolve(directory, file), FORBIDDEN_SECRET_MODE);
 }

@@ -10,7 +10,10 @@ import type { Specification } from "../../../src/jobs/specification.ts";
 
 type PublicSizes = Pick<OwnRecords, "trainingRows" | "heldOutRows">;
 
-/** Whether participants declare a size. The disclosure statement decides, so that no job can ask for one unannounced. */
+/**
+ * Whether participants declare a size. This follows the disclosure statement, so that no job can request a
+ * size without disclosing it.
+ */
 export function declaresSize(spec: Specification): boolean {
 	return disclosureOf(spec).items.includes(DECLARED_SIZE);
 }

@@ -37,9 +37,10 @@ export class KeyChecks {
 	}
 
 	/**
-	 * Whether a person must look at the keys before the job uses up an exact result. The submitter sees that the job waits,
-	 * and pays nothing for that bit. So a job with differential privacy is never held, and after {@link MAX_KEY_HOLDS}
-	 * holds every job is, whatever the keys are, until a person decides.
+	 * Whether a person must review the keys before the job consumes an exact result. The submitter sees that
+	 * the job is waiting, and learns that bit for free. Therefore a job with differential privacy is never
+	 * held. After {@link MAX_KEY_HOLDS} holds, every job is held regardless of its keys, until a person
+	 * decides.
 	 */
 	async holds(spec: ResolvedSpecification): Promise<boolean> {
 		const forms = this.#formsOf(spec);
@@ -53,7 +54,7 @@ export class KeyChecks {
 		return true;
 	}
 
-	/** A person has approved or rejected the job. */
+	/** Resets the hold count after a person approves or rejects the job. */
 	decided(spec: ResolvedSpecification): void {
 		if (traitsOf(spec).waitsForUsableKeys === true) this.#holds.delete(this.#registrationOf(spec));
 	}

@@ -19,11 +19,11 @@ const jobKeysSchema = z.strictObject({
 	/** Unix time of the last count, by this node's clock. */
 	countedMs: count,
 	keys: count,
-	/** The job may reach this many keys whatever the quota, because a person approved them. */
+	/** The number of keys that a person approved. The job may reach it regardless of the quota. */
 	approvedKeys: count,
 	/** The value of `keys` in the job's last audit entry. */
 	loggedKeys: count,
-	/** The list counted last: an exchange that resumes after a crash is not counted twice. */
+	/** The last list counted, so that an exchange that resumes after a crash is not counted twice. */
 	last: z.strictObject({ list: z.string(), keys: count }).optional(),
 });
 type JobKeys = z.infer<typeof jobKeysSchema>;
@@ -62,7 +62,7 @@ export interface QueriedList {
 	 */
 	readonly id: string;
 	readonly keys: number;
-	/** Upper bound on its final length. */
+	/** An upper bound on the list's final length. */
 	readonly maximumKeys: number;
 }
 
@@ -74,7 +74,7 @@ export function listIdOf(secret: Uint8Array): string {
 	return toHex(hashFields("althing/queried-list/1", secret));
 }
 
-/** All jobs' counts on one node. */
+/** Tracks the key counts of all jobs on this node. */
 export class KeyQuota {
 	readonly #options: KeyQuotaOptions;
 	/**
@@ -181,7 +181,7 @@ export class KeyMeter {
 		if (last !== undefined) this.#lists.set(last.list, last.keys);
 	}
 
-	/** The whole job's count so far, for `job show`; empty where no key was counted. */
+	/** Returns the job's total count so far, for `job show`. Empty if no keys were counted. */
 	view(): { readonly keysQueried?: number } {
 		const { keys } = this.#parts.read();
 		return keys === 0 ? {} : { keysQueried: keys };

@@ -14,7 +14,7 @@ export function organizationOf(charter: Charter, peer: PeerId): string {
 	return memberOf(charter, peer)?.organization ?? peer;
 }
 
-/** The event that names the participant whose restart ended an attempt at a computation. */
+/** Returns the event that names the participant whose restart aborted a computation attempt. */
 export function restartEvent(
 	charter: Charter,
 	{ peer, round }: { readonly peer: PeerId; readonly round: number },

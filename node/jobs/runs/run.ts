@@ -100,7 +100,7 @@ export type RunEvent =
 	| { readonly kind: "told"; readonly event: JobEventData }
 	/** An attempt failed and is retried. `reason` is set after repeated failures. */
 	| { readonly kind: "retry"; readonly reason?: string }
-	/** A participant restarted, so an attempt at a computation was given up. */
+	/** A participant restarted, so a computation attempt was aborted. */
 	| {
 			readonly kind: "restarted";
 			readonly peer: PeerId;

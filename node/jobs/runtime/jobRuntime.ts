@@ -171,7 +171,7 @@ export class JobRuntime {
 		return this.#generations[this.#run?.generation ?? 0]?.participation;
 	}
 
-	/** Whether this organization has stopped its own part. */
+	/** Whether this organization has paused its part of the job. */
 	get paused(): boolean {
 		return this.#paused;
 	}

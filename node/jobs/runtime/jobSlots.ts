@@ -42,12 +42,12 @@ export class JobSlots {
 		return this.#training.has(job);
 	}
 
-	/** A round of the job was certified. */
+	/** Records that one of the job's rounds was certified. */
 	progressed(job: string, nowMs: number): void {
 		if (this.#training.has(job)) this.#training.set(job, nowMs);
 	}
 
-	/** The job has ended or is stopped here. */
+	/** Removes a job that has ended or was stopped on this node. */
 	leave(job: string): void {
 		this.#training.delete(job);
 		this.#queue.delete(job);

@@ -71,7 +71,7 @@ export class JobStates {
 		return isEnd(this.of(jobId));
 	}
 
-	/** Undefined for jobs that ended before this process began, or have not. */
+	/** Returns when a job ended. Undefined if it has not ended, or ended before this process started. */
 	endedMs(jobId: string): number | undefined {
 		return this.#endedMs.get(jobId);
 	}

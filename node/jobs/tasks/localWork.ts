@@ -315,7 +315,7 @@ export class LocalWork {
 	/** Never rejects, because callers do not await it. */
 	async #deleteFilesOf(jobId: string): Promise<void> {
 		try {
-			// A pass over the keys may still be writing there, and find its folder gone.
+			// A pass over the keys may still be writing there and find its folder missing.
 			await rm(this.directoryOf(jobId), { recursive: true, force: true, maxRetries: 5 });
 		} catch (error) {
 			this.#options.log.error({ job: jobId, err: error }, "could not delete the files of an ended job");

@@ -44,7 +44,7 @@ export function artifactsOf(
 const WITHOUT_FILE = ["learning.unsupported_layer", "learning.computed_elsewhere"];
 
 /**
- * SHA-256 in hex of the files of every format that the model can be written in, by name.
+ * Returns the hex SHA-256 of each file in every format that the model supports, by file name.
  * @throws AlthingError as {@link artifactsOf}
  */
 export async function fileHashesOf(

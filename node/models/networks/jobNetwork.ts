@@ -114,7 +114,7 @@ export class JobNetwork implements JobModel {
 		return ((await this.#personal())?.trained ?? (await this.#common())[0]).parameters;
 	}
 
-	/** Undefined for a clustered job. */
+	/** Returns the single global model, or undefined for a clustered job. */
 	async onlyCommon(): Promise<TrainedModel | undefined> {
 		const [only, ...others] = await this.#common();
 		return others.length === 0 ? only : undefined;

@@ -30,7 +30,7 @@ export function openProtocols(names: FederationNames): string[] {
 	return [`/${PREFIX}/id/1.0.0`, `/${PREFIX}/id/push/1.0.0`, `/${PREFIX}/ping/1.0.0`, names.kad];
 }
 
-/** Builds the libp2p node, not yet started. Each unusual value has its reason beside it. */
+/** Builds the libp2p node without starting it. A comment explains each unusual value. */
 export async function createNode(
 	options: NetworkOptions,
 	deps: {
@@ -80,8 +80,8 @@ export async function createNode(
 			maxAddressAge: 7 * DAY_MS,
 			maxPeerAge: 30 * DAY_MS,
 		},
-		// It aborts busy links at the first late ping (js-libp2p #3463, #3504; 2 of 2 transfers of
-		// 100 MB under load); our heartbeat counts any byte as life.
+		// The monitor aborts busy links on the first late ping (js-libp2p #3463, #3504; 2 of 2 transfers of 100
+		// MB under load). Our heartbeat treats any byte as a sign of life.
 		connectionMonitor: { enabled: false },
 		connectionManager: {
 			maxConnections: limits.maxConnections,
@@ -93,7 +93,7 @@ export async function createNode(
 			// See redial.ts (js-libp2p #3289).
 			reconnectRetries: 0,
 		},
-		// Not cleared: the registry holds the daemon's own metrics too.
+		// Do not clear the registry, because it also holds the daemon's own metrics.
 		...(options.metrics === undefined
 			? {}
 			: {
@@ -113,24 +113,25 @@ export async function createNode(
 			dht: kadDHT({
 				protocol: names.kad,
 				clientMode: false,
-				// The default mapper drops private and loopback addresses, and a LAN's DHT stays empty.
+				// The default mapper drops private and loopback addresses, which leaves a LAN's DHT empty.
 				peerInfoMapper: passthroughMapper,
 				// Default 10/10: enough for 1,000 nodes at a third of the traffic.
 				alpha: 3,
 				disjointPaths: 1,
-				// Every query waits for this one, by default for a second. Discovery makes its own once there are peers.
+				// Every query waits for the initial self-query, one second by default. Discovery runs its own once
+				// there are peers.
 				initialQuerySelfInterval: 0,
 			}),
 			pubsub: gossipsub({
 				globalSignaturePolicy: "StrictSign",
 				allowPublishToZeroTopicPeers: true,
 				ignoreDuplicatePublishError: true,
-				// A federation's members are all linked: send one's own to each rather than to the mesh.
+				// All members are connected, so publish to each one directly rather than through the mesh.
 				floodPublish: true,
-				// Each tag is a write to the address book, and members have one already.
+				// Each tag costs a write to the address book, and members are already tagged.
 				tagMeshPeers: false,
 				msgIdFn: announcementId,
-				// The mesh only mends gaps, and need not wake the node every second.
+				// The mesh only fills gaps, so it need not wake the node every second.
 				heartbeatInterval: GOSSIP_BEAT_SECONDS * 1000,
 				scoreParams: {
 					decayInterval: GOSSIP_BEAT_SECONDS * 1000,

@@ -50,7 +50,7 @@ export class Gate {
 		this.#isLinked = deps.isLinked;
 	}
 
-	/** In Node the default gater of libp2p allows everything. */
+	/** In Node, libp2p's default gater allows everything. */
 	connectionGater(): ConnectionGater {
 		return {
 			denyDialPeer: (peer) => this.#conduct.banned(peer.toString()),
@@ -72,7 +72,7 @@ export class Gate {
 		};
 	}
 
-	/** Keeps the number of strangers' connections; call it for every opened and closed connection. */
+	/** Tracks the number of connections from strangers. Report every opened and closed connection. */
 	connectionOpened(peer: PeerId): void {
 		this.#strangers.set(peer, (this.#strangers.get(peer) ?? 0) + 1);
 	}
@@ -127,7 +127,7 @@ export class Gate {
 		return (stream, connection) => {
 			const peer = connection.remotePeer.toString();
 			if (this.#classify(peer) !== "member") {
-				// An honest newcomer may be a charter version ahead of us: a fault, but a small one.
+				// An honest newcomer may be one charter version ahead of this node, so this is only a minor fault.
 				this.#conduct.fault(peer, "network.not_a_member", 5);
 				stream.abort(new Error(`${protocol} is for members only`));
 				return;

@@ -9,7 +9,7 @@ import { type Conduct, FAULT_POINTS } from "./limits/conduct.ts";
 import type { NetworkLog, PeerClass } from "./options.ts";
 import type { FederationNames } from "./wire/names.ts";
 
-/** Largest message between two members' gossipsub: 64 announcements of full size. */
+/** The maximum size of a gossipsub message between two members: 64 full-size announcements. */
 export const MAX_GOSSIP_BYTES = 64 * MAX_ANNOUNCEMENT_BYTES;
 
 /**
@@ -29,15 +29,15 @@ interface Router {
 }
 
 /**
- * Bounds what gossipsub sends to a member that missed announcements: it puts all of them into one
- * message, and a message over the receiver's limit ends the stream. The member asks again for the rest.
+ * Limits what gossipsub sends to a member that missed announcements. gossipsub puts them all into one
+ * message, and a message over the receiver's limit closes the stream. The member requests the rest again.
  */
 function boundAnswers(router: Router): void {
 	const send = router.sendRpc.bind(router);
 	router.sendRpc = (peer, rpc) => {
 		let sizeBytes = 0;
 		const messages = rpc.messages.filter(({ data }) => {
-			// Beside the data: author, topic, signature and key.
+			// Allow for the author, topic, signature and key in addition to the data.
 			sizeBytes += (data?.length ?? 0) + 512;
 			return sizeBytes <= MAX_GOSSIP_BYTES;
 		});
@@ -52,7 +52,7 @@ export class Gossip {
 	readonly #names: FederationNames;
 	readonly #handlers: Handlers;
 	readonly #log: NetworkLog;
-	/** Connections over which announcements have gone. */
+	/** Connections that have carried announcements. */
 	readonly #used = new WeakSet<Connection>();
 
 	constructor(deps: {
@@ -112,8 +112,8 @@ export class Gossip {
 	}
 
 	/**
-	 * True when announcements went over this connection and no longer do: gossipsub opens one stream
-	 * for each connection, and never a second one.
+	 * Whether this connection has stopped carrying announcements. gossipsub opens one stream per connection and
+	 * never reopens it.
 	 */
 	broken(connection: Connection): boolean {
 		const open = this.#router.streamsOutbound.has(connection.remotePeer.toString());

@@ -37,7 +37,7 @@ export async function createLibp2pNetwork(options: NetworkOptions): Promise<Libp
 	const limits = { ...DEFAULT_LIMITS, ...options.limits };
 	const names = federationNames(options.federationId, options.federationName);
 	const self = signingKeyFromSeed(options.identitySeed).peer;
-	// libp2p would derive the public key in JavaScript, for 40 ms.
+	// libp2p would take 40 ms to derive the public key in JavaScript.
 	const privateKey = privateKeyFromRaw(Uint8Array.of(...options.identitySeed, ...publicKeyOf(self)));
 	const network = new Libp2pNetwork(options, self, limits, names, openProtocols(names));
 	const { dataDirectory, log } = options;

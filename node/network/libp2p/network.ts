@@ -53,16 +53,16 @@ const ALWAYS_INLINE_BYTES = 64 * 1024;
 
 export interface NetworkStatus {
 	readonly self: PeerId;
-	/** Multiaddrs others can be given, with `/p2p/`. */
+	/** The multiaddrs to give to other nodes, including `/p2p/`. */
 	readonly addresses: readonly string[];
 	readonly peers: readonly PeerState[];
 	readonly missingMembers: readonly PeerId[];
 	/** Open connections of peers that are not members. */
 	readonly strangers: number;
 	readonly payloadPermitsTaken: number;
-	/** Faults of peers since the start. */
+	/** The number of peer faults since startup. */
 	readonly faults: number;
-	/** Sentences on how this node can be reached. */
+	/** Notes on how this node can be reached. */
 	readonly notes: readonly string[];
 }
 
@@ -209,7 +209,7 @@ export class Libp2pNetwork implements Network {
 		});
 		this.#watch(node);
 		await node.handle(this.#names.control, (stream, connection) => this.#server.handle(stream, connection), {
-			// One in use, one being replaced after a break the peer has not noticed yet.
+			// Allow one stream in use and one being replaced after a break that the peer has not noticed yet.
 			maxInboundStreams: 2,
 			maxOutboundStreams: 2,
 			runOnLimitedConnection: true,
@@ -309,7 +309,7 @@ export class Libp2pNetwork implements Network {
 		return answer.finally(() => add(-sizeBytes));
 	}
 
-	/** Each send of a key writes its frame after the one before has written its own, but does not wait for that one's answer. */
+	/** Sends with the same key write their frames in order, without waiting for the previous response. */
 	#inOrder(
 		key: string,
 		to: PeerId,
@@ -416,7 +416,7 @@ export class Libp2pNetwork implements Network {
 		return found;
 	}
 
-	/** Adds addresses of a peer, e.g. from a ticket; ones that are no multiaddr are dropped. */
+	/** Adds addresses for a peer, e.g. from a ticket. Invalid multiaddrs are dropped. */
 	learn(peer: PeerId, addresses: readonly string[]): void {
 		// Strangers can put any number of peers into the DHT: members are always kept, others up to a bound.
 		const full = this.#learned.size >= MAX_LEARNED_PEERS && !this.#learned.has(peer);
@@ -424,7 +424,8 @@ export class Libp2pNetwork implements Network {
 		const known = this.#learned.get(peer) ?? new Set();
 		const news = addresses.filter((address) => !known.has(address) && parseAddress(address) !== undefined);
 		if (news.length === 0) return;
-		// The newest ones: announcements and the DHT could grow it for ever, and old ones may be dead.
+		// Keep only the newest addresses. Announcements and the DHT could grow the set indefinitely, and old ones
+		// may be dead.
 		this.#learned.set(peer, new Set([...news, ...known].slice(0, MAX_LEARNED_ADDRESSES)));
 		if (!this.#links.has(peer)) this.#redialer.poke(peer);
 	}
@@ -444,7 +445,7 @@ export class Libp2pNetwork implements Network {
 		};
 	}
 
-	/** The security protocols that the open connections have negotiated, each once. */
+	/** Returns the distinct security protocols that the open connections have negotiated. */
 	encryption(): string[] {
 		const connections = this.#node?.getConnections() ?? [];
 		return [...new Set(connections.map(({ encryption }) => encryption ?? "none"))].sort();
@@ -468,7 +469,7 @@ export class Libp2pNetwork implements Network {
 		};
 	}
 
-	/** A link, and the packet's payload at the other end. */
+	/** Obtains a link and delivers the packet's payload to the peer. */
 	async #prepare(
 		to: PeerId,
 		packet: Packet,
@@ -550,7 +551,10 @@ export class Libp2pNetwork implements Network {
 		return link;
 	}
 
-	/** Dials the known addresses, first the one that last worked; a connection the peer opens meanwhile does as well. */
+	/**
+	 * Dials the known addresses, starting with the last one that worked. Also accepts a connection that the
+	 * peer opens in the meantime.
+	 */
 	async #dial(peer: PeerId): Promise<Connection> {
 		const { node } = this.#started();
 		const known = [this.#reachedAt.get(peer) ?? [], this.#addressesOf(peer)].flat();
@@ -650,7 +654,7 @@ export class Libp2pNetwork implements Network {
 	#cut(peer: PeerId, code: string): void {
 		const error = new Error(`cut off: ${code}`);
 		this.#links.get(peer)?.close(error);
-		// Not from within a read of the very connection.
+		// Deferred, so that a connection is not aborted during one of its own reads.
 		setImmediate(() => {
 			for (const connection of this.#connections(peer)) connection.abort(error);
 		});

@@ -5,10 +5,10 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 /** A peer's relation to this node. `gate.ts` defines what each class may do. */
 export type PeerClass = "member" | "candidate" | "stranger";
 
-/** The charter as the network needs it; it is asked again at every message. */
+/** The network's view of the charter. It is consulted for every message. */
 export interface Membership {
 	classify(peer: PeerId): PeerClass;
-	/** Members and the addresses the charter or the last run knows; may include this node. */
+	/** Returns the members, with addresses from the charter or the last run. May include this node. */
 	members(): readonly {
 		readonly peer: PeerId;
 		readonly addresses: readonly string[];
@@ -26,7 +26,7 @@ export interface NetworkLog {
 }
 
 export interface NetworkLimits {
-	/** Largest payload in bytes, each way. */
+	/** The maximum payload size in bytes, in each direction. */
 	readonly maxBlobBytes: number;
 	/** The maximum number of payloads held in memory, counted separately for small and large ones. */
 	readonly payloadPermits: number;
@@ -34,32 +34,32 @@ export interface NetworkLimits {
 	readonly payloadMemoryBytes: number;
 	/** The maximum number of those payloads per peer. */
 	readonly payloadPermitsPerPeer: number;
-	/** Control messages per second and member; bursts of five seconds' worth pass. */
+	/** Control messages per second per member. Bursts of five seconds' worth are allowed. */
 	readonly messagesPerSecond: number;
 	/** The maximum number of concurrent requests per peer, in each direction. */
 	readonly maxConcurrentRequests: number;
-	/** All bytes of a member's connection per second; bursts of two seconds' worth pass. */
+	/** Total bytes per second on a member's connection. Bursts of two seconds' worth are allowed. */
 	readonly memberBytesPerSecond: number;
-	/** The same for candidates and strangers. */
+	/** The same limit for candidates and strangers. */
 	readonly strangerBytesPerSecond: number;
 	readonly maxConnections: number;
-	/** Connections of peers that are not members. */
+	/** The maximum number of connections from non-members. */
 	readonly maxStrangers: number;
-	/** New inbound connections per second and IP address. */
+	/** New inbound connections per second per IP address. */
 	readonly inboundConnectionsPerSecond: number;
 	/** Time between pings on the control stream while an answer is awaited. */
 	readonly heartbeatMs: number;
-	/** A link is pinged when no byte came for this long, and closed when none came for this long after a ping. */
+	/** A link is pinged after this much silence, and closed if the silence lasts this long after the ping. */
 	readonly silenceMs: number;
 	/** Longest pause between two dials of an unreachable member. */
 	readonly redialCapMs: number;
-	/** How long a peer that broke a limit is refused. */
+	/** How long a peer that exceeded a limit is banned. */
 	readonly banMs: number;
 	/** Time within which a message must be acknowledged. */
 	readonly acknowledgeMs: number;
 	/** How long a payload waits for a receiver's permit (longer if it is large), and then for its message. */
 	readonly payloadWaitMs: number;
-	/** Pause between two looks into the DHT while a member is unreachable. */
+	/** The interval between DHT lookups while a member is unreachable. */
 	readonly discoveryIntervalMs: number;
 }
 
@@ -100,12 +100,12 @@ export interface NetworkOptions {
 	readonly bootstrap: readonly string[];
 	readonly membership: Membership;
 	readonly limits?: Partial<NetworkLimits>;
-	/** Directory of the address book; without it addresses are forgotten at the end. */
+	/** The directory of the address book. If absent, addresses are forgotten at shutdown. */
 	readonly dataDirectory?: string;
 	readonly relay?: {
 		/** Relay connections between members when one of them cannot be dialed. */
 		readonly serve?: boolean;
-		/** Relay multiaddrs (with `/p2p/`) to be reachable through. */
+		/** Multiaddrs (with `/p2p/`) of the relays through which this node can be reached. */
 		readonly use?: readonly string[];
 	};
 	readonly log: NetworkLog;

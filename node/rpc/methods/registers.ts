@@ -12,7 +12,7 @@ import { defineMethod } from "../registry.ts";
 const dataset = shortName;
 const reference = z.string().min(1).max(64);
 const NO_OPEN_REQUEST = ["compliance.request_not_found", "compliance.already_closed"];
-/** These read the whole log. */
+/** The timeout is long because these methods read the whole log. */
 const timeoutMs = 600_000;
 
 export const registerMethods = [

@@ -42,7 +42,7 @@ const utf8 = new TextDecoder();
 export class JournalLog implements AuditLog {
 	readonly #journal: Journal;
 	readonly #earlierRecords: number;
-	/** These two count entries that are still on their way to the disk, too. */
+	/** These two fields include entries that are still being written to disk. */
 	readonly #tiles: Tile[];
 	#lastTile = new Frontier();
 	/** The Merkle tree of the durable entries. */
@@ -117,7 +117,7 @@ export class JournalLog implements AuditLog {
 		const leaf = encodeEntry(entry);
 		const hash = leafHash(leaf);
 		this.#place(entry, hash, this.#journal.archived);
-		// The journal acknowledges in order, and nothing after a failure.
+		// The journal acknowledges in order, and acknowledges nothing after a failure.
 		await this.#journal.append(ENTRY_KIND, leaf, { isLine: true });
 		this.#acknowledge(leaf, hash);
 		return entry;
@@ -211,7 +211,7 @@ export class JournalLog implements AuditLog {
 	}
 
 	async grownBeyond(size: number, signal: AbortSignal): Promise<void> {
-		// It rejects for nothing but the signal.
+		// `once` rejects only when the signal aborts.
 		while (this.size <= size && !signal.aborted)
 			await once(this.#growth, "entry", { signal }).catch(() => undefined);
 	}

@@ -30,7 +30,7 @@ export class TileTree {
 		return this.#frontier.head();
 	}
 
-	/** Undefined for one that is smaller than a tile, or not complete. */
+	/** Returns a subtree's hash, or undefined if the subtree is incomplete or smaller than a tile. */
 	subtree(height: number, index: number): Uint8Array | undefined {
 		return this.#levels[height - TILE_HEIGHT]?.[index];
 	}

@@ -7,7 +7,7 @@ import type { Entry } from "../../../src/audit/entry.ts";
 import type { EntryFilter } from "../../../src/audit/entryFilter.ts";
 import type { ArchivePosition } from "../../store/journalArchive.ts";
 
-/** Journal kinds. A record of entries holds their leaves, one a line. */
+/** Journal record kinds. An entry record holds one leaf per line. */
 export const ENTRY_KIND = "audit";
 export const MARK_KIND = "audit-mark";
 
@@ -21,16 +21,16 @@ const MAX_JOBS = 32;
 /** The types, jobs and time range of a tile's entries, which let a search skip the tile. */
 export interface Topics {
 	readonly types: string[];
-	/** Beginnings of ids; null where there are too many to list. */
+	/** Job id prefixes, or null if there are too many to list. */
 	jobs: string[] | null;
 	earliestMs: number;
 	latestMs: number;
 }
 
 export interface Mark {
-	/** Id of the journal: in one that was written anew, as by a migration, the position means nothing. */
+	/** The journal's id. The position is meaningless in a rewritten journal, such as after a migration. */
 	readonly journal: string;
-	/** The tile's entries come after it. */
+	/** The position after which the tile's entries begin. */
 	readonly after: ArchivePosition;
 	/** Absent for the first tile. */
 	readonly previous?: { readonly hash: Uint8Array; readonly topics: Topics } | undefined;
@@ -50,7 +50,7 @@ export function addTopics(topics: Topics, { type, job, time }: Entry): void {
 	topics.latestMs = Math.max(topics.latestMs, timeMs);
 }
 
-/** False only where no entry of the tile matches. */
+/** Returns false only if no entry in the tile matches. */
 export function mayMatch(topics: Topics, filter: EntryFilter): boolean {
 	const { types, sinceMs = -Infinity, untilMs = Infinity } = filter;
 	const job = filter.job?.slice(0, JOB_CHARACTERS);

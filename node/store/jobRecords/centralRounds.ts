@@ -9,7 +9,7 @@ const releasedSchema = z.strictObject({
 	round: z.int().min(0),
 	/** The attempt that was released. Earlier ones may have crashed or failed. */
 	attempt: z.int().min(0),
-	/** Hex SHA-256 of the state after the round, which is among the blobs. */
+	/** The hex SHA-256 of the state after the round. The state is stored as a blob. */
 	state: z.string().regex(/^[0-9a-f]{64}$/),
 	/** The metrics, which include noise like every released value. */
 	metrics: z.record(z.string().max(32), z.number()),

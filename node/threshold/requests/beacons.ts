@@ -38,7 +38,7 @@ export class KeyBeacons implements JobBeacons {
 	/** When this node first learned of the current key. */
 	#known: { readonly key: Uint8Array; readonly sinceMs: number } | undefined;
 	readonly #driver: () => RequestDriver;
-	/** Every job that waits for the key listens. */
+	/** The listener count is unlimited, because every job that waits for the key listens. */
 	readonly #changes = new EventEmitter<{ key: [] }>().setMaxListeners(0);
 
 	constructor(options: KeyBeaconsOptions, driver: () => RequestDriver) {
@@ -73,7 +73,8 @@ export class KeyBeacons implements JobBeacons {
 	}
 
 	async draw(occasion: BeaconOccasion, key: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
-		// A quorum can decide before this node learns of the key: it has just joined, or was restored from a backup.
+		// A quorum can decide before this node learns of the key, if the node has just joined or was restored
+		// from a backup.
 		while (this.#options.key() === undefined)
 			await once(this.#changes, "key", { signal }).catch(() => signal.throwIfAborted());
 		const name = beaconName(this.#options.federationId, occasion);

@@ -19,7 +19,7 @@ export type BeaconOccasion = z.infer<typeof occasionSchema>;
 export interface JobBeacons {
 	/** Returns the beacon public key, or undefined if too few of its holders are among these members. */
 	keyAmong(members: ReadonlySet<PeerId>): Uint8Array | undefined;
-	/** Whether every member that is up knows the key by now. */
+	/** Whether every running member knows the key by now. */
 	readonly isSettled: boolean;
 	/**
 	 * Returns the 32-byte beacon, which is the same on every member.

@@ -90,7 +90,7 @@ export class RequestDriver {
 		this.keyChanged();
 	}
 
-	/** The key has another epoch, or this node its share of it. */
+	/** Handles a change in the key's epoch or in this node's share. */
 	keyChanged(): void {
 		const key = this.#options.key();
 		const name = key && `${key.keyset.epoch} ${key.share !== undefined}`;

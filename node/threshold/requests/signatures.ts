@@ -26,7 +26,7 @@ const signedStatementSchema = z.strictObject({
 	statement: z.string(),
 	/** 64 bytes, hex. */
 	signature: z.string().regex(/^[0-9a-f]{128}$/),
-	/** The Ed25519 key that it verifies with, hex. */
+	/** The Ed25519 verification key, in hex. */
 	publicKey: z.string().regex(/^[0-9a-f]{64}$/),
 });
 
@@ -36,7 +36,7 @@ export interface SignaturesOptions {
 	readonly self: PeerId;
 	readonly chain: () => CharterChain;
 	readonly key: () => CurrentKey | undefined;
-	/** A job's model, once its last round is over here. */
+	/** Returns a job's model once its last round has finished on this node. */
 	readonly released: (jobId: string) => Promise<ReleasedModel | undefined>;
 	/** Jobs whose models are released. */
 	readonly releasedJobs: () => Promise<readonly string[]>;
@@ -96,12 +96,12 @@ export class FederationSignatures {
 		this.#stopping.abort(new Error("the node is stopping"));
 	}
 
-	/** The charter has a new version. */
+	/** Requests a signature for a new charter version. */
 	charterChanged(version: number): void {
 		this.#want({ kind: "charter", version });
 	}
 
-	/** A job's last round is over. */
+	/** Requests a signature for a job's model after its last round. */
 	modelReleased(jobId: string): void {
 		this.#want({ kind: "model", jobId });
 	}

@@ -17,7 +17,7 @@ export interface ReleasedModel {
 	readonly rounds: number;
 	/** Canonical hash of the parameters, as on the model card. */
 	readonly parameters: string;
-	/** SHA-256 in hex of the files of every format, by name. */
+	/** The hex SHA-256 of each file in every format, by file name. */
 	readonly files: Readonly<Record<string, string>>;
 }
 

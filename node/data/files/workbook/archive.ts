@@ -14,7 +14,7 @@ export const RATIO_FROM_BYTES = 2 ** 24;
 const MAX_HELD_BYTES = 2 ** 28;
 const MAX_XML_DEPTH = 100;
 
-/** Names come without their namespace prefix. */
+/** Receives XML events. Names have no namespace prefix. */
 export interface XmlVisitor {
 	open?(name: string, attributes: Readonly<Record<string, string>>): void;
 	text?(text: string): void;
@@ -32,7 +32,10 @@ export class Archive {
 		this.#zip = zip;
 	}
 
-	/** The caller closes it. @throws AlthingError `data.unreadable` */
+	/**
+	 * Opens an archive, which the caller must close.
+	 * @throws AlthingError `data.unreadable`
+	 */
 	static async open(path: string): Promise<Archive> {
 		const zip = await yauzl.openPromise(path, { autoClose: false }).catch(() => {
 			throw damaged(path);

@@ -10,7 +10,7 @@ import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { isNumberLike, knownNames, MAX_ROWS_ABOVE } from "../header.ts";
 import type { SheetRow } from "./sheetRows.ts";
 
-/** No number and no column name is longer. */
+/** The maximum length of a number or a column name. */
 const MAX_TEXT_LENGTH = 256;
 
 export class CommaColumns {
@@ -45,7 +45,7 @@ function textNamesOf(description: DatasetSchema): Set<string> {
 	return names;
 }
 
-/** 1.25 as 125e-2. Any other text is unchanged. */
+/** Rewrites 1.25 as 125e-2. Returns any other text unchanged. */
 export function withoutDecimalMark(text: string): string {
 	const [, sign, whole, fraction, exponent = 0] = /^(-?)(\d+)\.(\d+)(?:e([+-]\d+))?$/.exec(text) ?? [];
 	if (fraction === undefined) return text;

@@ -17,7 +17,7 @@ const BUILT_IN_DATES = [
 const DAY_MS = 86_400_000;
 /** Serial numbers of 1970-01-01. */
 const UNIX_EPOCH = { 1900: 25_569, 1904: 24_107 };
-/** Excel counts a 29 February 1900. */
+/** Excel treats 1900 as a leap year. */
 const FIRST_OF_MARCH_1900 = 61;
 const YEAR_10000 = 2_958_466;
 
@@ -33,7 +33,7 @@ export function numberWriterOf(id: number, pattern: string | undefined, is1904: 
 	return numberText;
 }
 
-/** 1.234 is written as 1.2340, so that its point cannot be taken for a thousands separator. */
+/** Writes 1.234 as 1.2340, so that the point cannot be mistaken for a thousands separator. */
 function numberText(value: number): string {
 	return String(value).replace(/^-?[1-9]\d{0,2}\.\d{3}$/, "$&0");
 }
@@ -58,7 +58,7 @@ function dateText(serial: number, is1904: boolean): string {
 		.replace("T", " ");
 }
 
-/** A time of day, or a duration. */
+/** Formats a time of day or a duration. */
 function timeText(days: number): string {
 	const seconds = Math.round(Math.abs(days) * 86_400);
 	const parts = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60];

@@ -4,7 +4,7 @@ import { z } from "zod";
 /** A worksheet, and the range of columns in which it has cells. */
 export const sheetSchema = z.strictObject({
 	name: z.string(),
-	/** It was not named, but found among several by the schema's columns. */
+	/** Set if the sheet was not named, but selected from several by the schema's columns. */
 	isFound: z.literal(true).optional(),
 	firstColumn: z.int().gte(0),
 	columns: z.int().gte(1),

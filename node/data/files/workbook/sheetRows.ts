@@ -1,4 +1,4 @@
-/** The cells of one worksheet as text, streamed row by row. */
+/** Streams the cells of one worksheet as text, row by row. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { pastLimit } from "../limits.ts";
 import { damaged, type XmlVisitor } from "./archive.ts";
@@ -12,21 +12,22 @@ interface SheetCell {
 	/** The column index, starting at 0. */
 	readonly column: number;
 	readonly text: string;
-	/** It is stored as a number, not as a text. */
+	/** Whether the cell is stored as a number rather than as text. */
 	readonly isNumber: boolean;
 }
 
 export interface SheetRow {
 	/** The row number as Excel shows it, starting at 1. */
 	readonly number: number;
-	/** The cells that hold something, left to right. Never empty. */
+	/** The non-empty cells, left to right. There is always at least one. */
 	readonly cells: readonly SheetCell[];
 }
 
 /**
- * Yields the rows that hold something, in batches. A formula gives its stored result, and an error cell its text
+ * Yields the non-empty rows in batches. A formula yields its stored result and an error cell its text
  * (`#DIV/0!`), as in Excel's CSV export.
- * @throws AlthingError `data.unreadable`, `data.past_limit`, `data.malformed` for a formula without a stored result
+ * @throws AlthingError `data.unreadable`, `data.past_limit`, `data.malformed` for a formula without a stored
+ *   result
  */
 export async function* sheetRows(workbook: Workbook, sheet: string): AsyncGenerator<readonly SheetRow[]> {
 	const visitor = new SheetVisitor(workbook, sheet);
@@ -141,7 +142,7 @@ class SheetVisitor implements XmlVisitor {
 	}
 }
 
-/** The column of a reference such as `AB12`, from 0. */
+/** Returns the zero-based column of a reference such as `AB12`. */
 function columnOf(reference: string): number {
 	let column = 0;
 	for (let i = 0; reference.charCodeAt(i) >= 65; i++) column = 26 * column + reference.charCodeAt(i) - 64;

@@ -11,12 +11,12 @@ import type { Sheet } from "./sheet.ts";
 import { sheetRows } from "./sheetRows.ts";
 import { openWorkbook, type Workbook } from "./workbook.ts";
 
-/** Shared strings and empty cells let a small workbook stand for a huge table. */
+/** Shared strings and empty cells let a small workbook expand to a huge table. */
 const MAX_TEXT_LENGTH = 2 ** 31;
 
 /**
- * Chooses a sheet and reads it once, for the columns that it uses.
- * @param name may be left out if only one sheet holds anything, or only one has the columns of the schema
+ * Chooses a sheet and reads it once to find the columns that it uses.
+ * @param name optional if only one sheet is non-empty, or only one has the schema's columns
  * @throws AlthingError `data.choose_sheet`, `data.empty`, and as openWorkbook and sheetRows
  */
 export async function findSheet(
@@ -43,7 +43,7 @@ async function onlySheet(workbook: Workbook, description: DatasetSchema | undefi
 	const filled: string[] = [];
 	const candidates: string[] = [];
 	for (const name of workbook.sheets.keys()) {
-		// A sheet with a fault may be the wanted one. The fault is reported if it is chosen.
+		// A faulty sheet may be the intended one. Its fault is reported if it is chosen.
 		const known = await mostKnownNames(workbook, name, names).catch(() => names.size);
 		if (known === undefined) continue;
 		filled.push(name);
@@ -56,7 +56,7 @@ async function onlySheet(workbook: Workbook, description: DatasetSchema | undefi
 	return { ...(await extentOf(workbook, candidates[0]!, description)), isFound: true };
 }
 
-/** The most names that one of the first rows has; undefined for an empty sheet. */
+/** Returns the largest number of known names in any of the first rows, or undefined for an empty sheet. */
 async function mostKnownNames(
 	workbook: Workbook,
 	sheet: string,
@@ -103,7 +103,7 @@ async function extentOf(
 	return { name, firstColumn, columns: lastColumn - firstColumn + 1, commaColumns: commas.found() };
 }
 
-/** The sheet in UTF-8, a line for each row, so that line numbers are Excel's row numbers. */
+/** Yields the sheet in UTF-8 with one line per row, so that line numbers match Excel's row numbers. */
 export async function* sheetText(
 	path: string,
 	{ name, firstColumn, columns, commaColumns }: Sheet,

@@ -16,13 +16,13 @@ export interface Workbook {
 	readonly strings: readonly string[];
 	/** The number formatter for each style index. */
 	readonly numberWriters: readonly NumberWriter[];
-	/** The program that wrote it left the formulas for Excel to calculate. */
+	/** Whether the program that wrote the workbook left its formulas for Excel to calculate. */
 	readonly isUncalculated: boolean;
 }
 
 /**
- * The caller closes its archive.
- * @throws AlthingError `data.wrong_format` for another ZIP archive, `data.unreadable`, `data.past_limit`
+ * Opens a workbook. The caller must close its archive.
+ * @throws AlthingError `data.wrong_format` for any other ZIP archive, `data.unreadable`, `data.past_limit`
  */
 export async function openWorkbook(path: string): Promise<Workbook> {
 	const archive = await Archive.open(path);

@@ -1,4 +1,4 @@
-/** The readers of a source's described columns, by the formats that were stored when it was registered. */
+/** Readers for the columns in a source's schema, using the formats stored at registration. */
 import {
 	type CellCode,
 	codeOf,
@@ -19,7 +19,7 @@ export interface ColumnCodes {
 
 /**
  * @param formats undefined for a dataset that was registered with one notation for its whole file
- * @param notation by which such a dataset's numbers and dates are still read
+ * @param notation the notation used to read such a dataset's numbers and dates
  */
 export function columnCodes(formats: DecidedFormats | undefined, notation: LegacyNotation): ColumnCodes {
 	const byName = new Map(formats?.map((format) => [format.column, format]));

@@ -1,6 +1,6 @@
 /** Cells of a 32-bit float column, such as Parquet's FLOAT or Postgres's real. */
 
-/** All are exact as float64. */
+/** All of these powers are exact in float64. */
 const POWERS_OF_TEN = Array.from({ length: 23 }, (_, exponent) => Number(`1e${exponent}`));
 /** Every decimal of 6 digits survives a float32, and 9 digits identify every float32. */
 const MIN_DIGITS = 6;

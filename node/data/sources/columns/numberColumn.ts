@@ -1,4 +1,4 @@
-/** A column that the engine hands out as doubles, turned into codes. */
+/** Converts a column that the engine returns as doubles into codes. */
 import bindings, { type Vector } from "@duckdb/node-bindings";
 import type { Floats } from "../../../../src/data/dataset.ts";
 import { type FeatureColumn, isLenient } from "../../../../src/data/features/featureColumns.ts";
@@ -42,7 +42,8 @@ export class NumberColumn {
 }
 
 /**
- * The code of a described column's numbers. Models take float32, so a number beyond its range is unreadable.
+ * Returns the code function for a numeric column in the schema. Models use float32, so a number outside that
+ * range is unreadable.
  * @param type the engine's type of the column
  */
 export function numberCodeOf(column: FeatureColumn, type: string): NumberCode {

@@ -6,7 +6,7 @@ import { CELL_BYTES, CELL_WORDS, POINTER_AT, SHORT_BYTES } from "../columns/text
 /** The alignment of strings in DuckDB's memory. */
 const ALIGNED_BYTES = 8;
 
-/** Turns the UTF-8 bytes of a cell, from `start` to before `end`, into a text. */
+/** Decodes a cell's UTF-8 bytes in [start, end). */
 export type CellDecoder = (bytes: Buffer, start: number, end: number) => string;
 
 export const wholeText: CellDecoder = (bytes, start, end) => bytes.toString("utf8", start, end);

@@ -1,4 +1,4 @@
-/** Row names, as R and pandas write them before the columns of a table. They are no part of a record. */
+/** Handles the row names that R and pandas write before a table's columns. They are not part of a record. */
 import { columnsNamed } from "../../../../src/data/columnOrder.ts";
 import { type SourceColumns, sourceColumns } from "../../../../src/data/features/sourceColumns.ts";
 import { caseless } from "../../../../src/data/features/text.ts";
@@ -7,7 +7,7 @@ import type { DatasetSchema } from "../../../../src/data/schema.ts";
 /** The names that pandas and readr give an unnamed first column, and Arrow an unnamed index. */
 const NAMES = /^(?:Unnamed: 0(?:\.\d+)?|\.\.\.1|__index_level_\d+__)$/;
 
-/** Marks a column that has such a name. */
+/** Marks a column whose name indicates row names. */
 export function markingRowNames<Column extends { readonly name: string }>(
 	column: Column,
 ): Column & { readonly isRowNames?: boolean } {

@@ -15,7 +15,10 @@ export interface TableColumn {
 	readonly sqlName: string;
 	/** The engine's type. */
 	readonly type: string;
-	/** Row names of R or pandas, or an empty column without a name: no part of a record. */
+	/**
+	 * Whether the column holds R or pandas row names, or is empty and unnamed. Such a column is not part of a
+	 * record.
+	 */
 	readonly isRowNames?: boolean | undefined;
 	/** For a zoned timestamp, the SQL expression of its local time. */
 	readonly localSql?: string;
@@ -33,7 +36,7 @@ export interface Table {
 		/** The row number column, and the FROM clause that provides it. */
 		readonly place: string;
 		readonly from: string;
-		/** A query of one column: the number of records of each part, in order. */
+		/** A single-column query that returns the number of records in each part, in order. */
 		readonly parts: string;
 	};
 	/** All columns, in source order. */

@@ -14,7 +14,7 @@ export function isNumeric({ type }: TableColumn): boolean {
 	return NUMERIC.test(type);
 }
 
-/** A column's cells as texts; a missing value is the empty text. */
+/** Returns SQL for a column's cells as text. A missing value becomes the empty string. */
 export function textSql({
 	sqlName: name,
 	type,

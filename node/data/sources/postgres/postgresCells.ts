@@ -19,7 +19,7 @@ export interface PostgresColumn {
 	readonly isRowNames?: boolean;
 }
 
-/** A server writes numbers and dates in one way. */
+/** The server always writes numbers and dates in the same notation. */
 export const NOTATION = { decimal: "." } as const;
 
 const NUMBERS = new Set(["smallint", "integer", "bigint", "numeric", "real", "double precision", "boolean"]);
@@ -31,13 +31,16 @@ export function postgresColumn(name: string, type: string): PostgresColumn {
 	return { name, type, holds, isZoned: type === ZONED };
 }
 
-/** The text of a cell; empty for NULL. The cast adds a netmask to a host's address, and COPY does not. */
+/**
+ * Returns a cell's text, or an empty string for NULL. The cast adds a netmask to a host address, but COPY
+ * does not.
+ */
 export function textOf({ type }: PostgresColumn, cell: Cell): string {
 	if (cell === null) return "";
 	return type === "inet" ? cell.replace(cell.includes(":") ? /\/128$/ : /\/32$/, "") : cell;
 }
 
-/** The code of a described column's cells. */
+/** Returns the code function for a column in the schema. */
 export function cellCodeOf(
 	column: PostgresColumn,
 	as: ReadColumn,
@@ -53,7 +56,7 @@ export function cellCodeOf(
 	return (cell) => code(textOf(column, cell));
 }
 
-/** FROZEN, as files/legacyRawCode.ts is: stored splits rest on it, with booleans as 0 and 1. */
+/** FROZEN, like files/legacyRawCode.ts, because stored splits depend on it. Booleans are 0 and 1. */
 export function legacyRawCellCode({ holds }: PostgresColumn): (cell: Cell) => number {
 	if (holds === "numbers") return numberOf;
 	const code = legacyRawCodeOf(NOTATION);

@@ -109,7 +109,7 @@ class PostgresSource implements RecordSource {
 	readonly texts: SourceTexts;
 	readonly #cellPlaces: readonly number[];
 	readonly #opened: Opened;
-	/** One for each feature, and one for the label. */
+	/** One code function for each feature, and one for the label. */
 	readonly #features: readonly ((cell: Cell) => number)[];
 	readonly #label: (cell: Cell) => number;
 	/** One for each column. */

@@ -39,7 +39,7 @@ export async function parquetTable(engine: LockedEngine, location: string, name:
 	};
 }
 
-/** The footer's count. Some writers leave it at 0. */
+/** Returns the record count in the footer. Some writers leave it at 0. */
 async function statedRecords({ connection }: LockedEngine, location: string): Promise<number | undefined> {
 	const result = await connection.runAndReadAll(
 		`SELECT num_rows FROM parquet_file_metadata(${sqlText(location)})`,
@@ -56,7 +56,7 @@ function seekable(location: string): NonNullable<Table["seekable"]> {
 	};
 }
 
-/** Names and types as the engine sees them, without a record. */
+/** Returns the column names and types as the engine sees them, without fetching any records. */
 export async function columnsOf(engine: LockedEngine, from: string): Promise<TableColumn[]> {
 	const result = await engine.connection.run(`SELECT * FROM ${from} LIMIT 0`);
 	return result.columnNames().map((name, i) => ({ name, sqlName: name, type: String(result.columnType(i)) }));

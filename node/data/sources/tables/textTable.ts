@@ -87,7 +87,7 @@ function explained(path: string, error: unknown): AlthingError {
 		);
 	if (/^(?:IO|HTTP) Error/.test(said)) return unreadable(path, "it cannot be read to its end");
 	const line = /^.*CSV Error on Line: (\d+)$/m.exec(said)?.[1];
-	// Letters of Windows-1252 grow in UTF-8.
+	// Windows-1252 characters can take more bytes in UTF-8.
 	if (line !== undefined && /^Maximum line size of/m.test(said)) return lineTooLong(path, Number(line));
 	return new AlthingError(
 		"data.malformed",

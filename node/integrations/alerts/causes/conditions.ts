@@ -44,7 +44,7 @@ async function budgets(rpc: Rpc): Promise<Condition[]> {
 		if ([period.endsAt, expiresAt].some((end) => end && Date.parse(end) <= Date.now())) return [];
 		const share = epsilonSpent === undefined ? 1 : epsilonSpent / (epsilonSpent + epsilonRemaining);
 		const [, rule] = SPENT_SHARES.find(([least]) => share >= least) ?? [];
-		// A job's account is there to be spent.
+		// A job's account is meant to be spent.
 		return rule === undefined || kind === "job" ? [] : { rule, key: account, subject: account };
 	});
 }
@@ -138,7 +138,7 @@ async function compliance(rpc: Rpc, firing: readonly Cause[]): Promise<Condition
 	return found;
 }
 
-/** The reference stays in the node: the organization's case file links it to a person. */
+/** The reference never leaves the node, because the organization's case file links it to a person. */
 async function deadlines(rpc: Rpc): Promise<Condition[]> {
 	const { requests } = await rpc.call("request.list", {});
 	return requests.flatMap(({ reference, dueOn, closedOn }): Condition | [] => {

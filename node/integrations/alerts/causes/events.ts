@@ -14,7 +14,7 @@ import { type Cause, fingerprintOf } from "../alert.ts";
 import type { AlertStore } from "../alertStore.ts";
 
 const SOURCE = "log";
-/** Entries without an alert that a start may have to read again. */
+/** The maximum number of entries without an alert that may be reread at startup. */
 const MAX_READ_AGAIN = 4096;
 const positionSchema = z.object({ next: z.int() });
 
@@ -87,21 +87,21 @@ export class EventWatch {
 		return { next, stored: next, hasBegun: next > 0 };
 	}
 
-	/** A damaged part of the log is an alert itself, and must not silence all that come after it. */
+	/** A damaged part of the log raises its own alert and must not suppress later alerts. */
 	async #entries(from: number, to: number): Promise<Entry[]> {
 		this.#parts.signal.throwIfAborted();
 		try {
 			return await Array.fromAsync(this.#parts.store.audit.entries({ from, to, types: TYPES }));
 		} catch (error) {
 			if (!hasCode(error, "store.corrupt")) throw error;
-			// It may have held the first start with alerts.
+			// The damaged part may have recorded the first start with alerts.
 			if (this.#position !== undefined) this.#position.hasBegun = true;
 			const time = new Date().toISOString();
 			return [{ type: "store.damaged", facts: { part: "audit log" }, index: from, time, salt: "" }];
 		}
 	}
 
-	/** Repeats of one day belong to the alert that was firing then. */
+	/** Repeats on the same day belong to the alert that was firing at the time. */
 	async #fire(found: Cause, { index, time }: Entry): Promise<void> {
 		const cause = { ...found, key: `${found.key}/${time.slice(0, 10)}`, entry: index };
 		const isKnown = this.#alerts

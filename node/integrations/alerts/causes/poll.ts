@@ -13,7 +13,7 @@ export interface PollOptions {
 	readonly idleMs: number;
 	/** Changes whenever something happens in the node. */
 	readonly activity: () => number;
-	/** Resolves with when it wants to run again at the latest, by the monotonic clock. */
+	/** Resolves with the latest time for the next run, on the monotonic clock. */
 	readonly read: () => Promise<number>;
 	readonly onError: (error: unknown) => void;
 }

@@ -28,7 +28,7 @@ function postable(notification: Notification) {
 	// Prometheus reserves the `job` label for scrape targets.
 	const { job, ...labels } = notification.labels;
 	const alertname = `Althing${rule.replace(/(?:^|[._])(.)/g, (_, initial: string) => initial.toUpperCase())}`;
-	// At midnight, so that the repeats of one day are one message, with one entry in the audit log.
+	// Expire at midnight, so that repeats on the same day are one message with one audit log entry.
 	const expiresAtMs = (Math.ceil(Date.now() / DAY_MS) + FIRING_DAYS) * DAY_MS;
 	return {
 		labels: { alertname, severity, alert, node, organization, job_id: job, ...labels },

@@ -23,7 +23,7 @@ function lineOf(facility: number, notification: Notification): string {
 	const { state, severity, rule } = notification;
 	const priority = 8 * facility + SEVERITY_CODES[state === "resolved" ? state : severity];
 	const host = hostname().replace(/[^!-~]/g, "") || "-";
-	// ASCII: UTF-8 would have to begin with a byte order mark, at which JSON parsers stop.
+	// Escape to ASCII. UTF-8 would require a byte order mark, which JSON parsers reject.
 	const text = cloudEventOf(notification).replace(
 		/[^ -~]/g,
 		(unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
@@ -37,7 +37,8 @@ async function send(route: RouteOf<"syslog">, line: string, outbound: Outbound):
 		cert: await readCertificates(outbound.directory, route.identity.certificate),
 		key: await readSecret(outbound.directory, route.identity.key),
 	};
-	// Syslog has no receipts. The nearest thing is a collector that reads to the end and closes in order.
+	// Syslog has no acknowledgments. The closest substitute is a collector that reads to the end and closes
+	// cleanly.
 	await withConnection({ ...route, port: portOf(route), identity }, outbound, (socket) =>
 		finished(socket.end(`${line.length} ${line}`).resume()),
 	);

@@ -83,8 +83,8 @@ export class MpcWork {
 				const { kind, stage, session, kept } = task;
 				computation.latest = session;
 				const state = kept === undefined ? undefined : await load(kept);
-				// Reads end in any order. A stale attempt would displace the latest one in the thread, and a cheater that
-				// restarts twice in a row could have that charged to this party.
+				// Reads can finish in any order. A stale attempt would displace the latest one in the thread, and a
+				// cheater that restarts twice in a row could get this party blamed for it.
 				if (computation.latest !== session)
 					throw new AlthingError("mpc.interrupted", "the stage has restarted");
 				return this.#spoken(job, stage, await run({ kind, stage, session, state } as never), run);

@@ -50,7 +50,7 @@ export interface Comparison {
 }
 
 export class CommonKeys {
-	/** Counts the others' keys, and halts the comparison at the yearly quota. */
+	/** Counts the other parties' keys, and halts the comparison at the yearly quota. */
 	readonly meter: KeyMeter;
 	readonly #job: StartedJob;
 	readonly #site: LocalWork;

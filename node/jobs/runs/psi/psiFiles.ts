@@ -28,7 +28,7 @@ const list = bytes(16);
 const listedSchema = z.strictObject({
 	/** Identifies the list. */
 	list,
-	/** Absent from a list that an earlier release made. */
+	/** Absent in lists created by an earlier release. */
 	normalization: z.int().optional(),
 	keys: z.int().min(1),
 	added: z.int().min(0),

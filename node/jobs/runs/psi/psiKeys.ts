@@ -135,7 +135,9 @@ export class PsiKeys {
 		};
 	}
 
-	/** The last answer's charge is final. Earlier attempts may have been answered too, so none is refunded. */
+	/**
+	 * Finalizes the last answer's charge. Earlier attempts may also have been answered, so none is refunded.
+	 */
 	settle(jobId: string, attempt: number | undefined): Promise<readonly ChargeView[]> {
 		if (attempt === undefined) return Promise.resolve([]);
 		const survivors = [this.#site.self];

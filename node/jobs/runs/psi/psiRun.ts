@@ -245,7 +245,7 @@ class PsiRun extends ChannelRun {
 		return {
 			answer: {
 				...(value === undefined ? { matches } : { sum: matches * step }),
-				// An exact count of own records has no place in a differentially private answer.
+				// A differentially private answer must not include an exact count of local records.
 				...(noise === null ? { unreadable } : { standardError: noise.sigma * step }),
 			},
 		};

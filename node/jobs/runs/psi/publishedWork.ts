@@ -169,7 +169,8 @@ export class PublishedWork {
 		const edition = await this.#editions.get(nameOf(job));
 		if (edition === undefined || edition.registeredAt !== this.#site.registeredAt(job)) return undefined;
 		if (edition.normalization !== NORMALIZATION_VERSION) return undefined;
-		// Earlier releases padded a list by its number of distinct keys, which a new asker must not learn.
+		// Earlier releases padded a list based on its number of distinct keys, which a new querying party must
+		// not learn.
 		if (edition.keys !== paddedKeys(this.#site.publicRecords(job), (job.spec as PsiJob).keys))
 			return undefined;
 		const here = await chunksIn(this.#pathOf(job, edition.id), OWN_CHUNK_BYTES);

@@ -172,7 +172,7 @@ class TrainingRun implements Run {
 		this.#channel.step(() => this.#machine.heardOf(from));
 	}
 
-	/** No round can end while too few participants are connected. */
+	/** Returns the reason if too few participants are connected for a round to finish. */
 	outOfReach(): string | undefined {
 		if (this.#machine.done) return undefined;
 		const { charter } = this.#node;

@@ -151,7 +151,7 @@ export class TrainingWork {
 			{ round: version, state, ...(streamed === undefined ? {} : { streamed }) },
 			[...streamedBuffers(streamed), ...bufferOf(state, ownsState)],
 		);
-		// A participant that cannot pay offers nothing, and so takes no seat in the buffer.
+		// A participant that cannot pay offers nothing, so it does not occupy a buffer slot.
 		await this.#site.charges.checkBudget(job, version, samplerDistance);
 		this.#prepared.set(job.jobId, { version, vector, samplerDistance });
 		return { kind: "prepared" };

@@ -16,12 +16,12 @@ export function parseAddress(text: string): Multiaddr | undefined {
 	}
 }
 
-/** The address with the peer's id at its end, so that only that peer can answer. */
+/** Appends the peer's id to an address, so that only that peer can answer. */
 export function withPeer(address: string, peer: PeerId): string {
 	return address.endsWith(`/p2p/${peer}`) ? address : `${address}/p2p/${peer}`;
 }
 
-/** libp2p's error at start as `network.port_taken` or `network.cannot_listen`. */
+/** Converts a libp2p startup error to `network.port_taken` or `network.cannot_listen`. */
 export function listenError(error: unknown, listen: readonly string[]): unknown {
 	const text = String((error as Error).message);
 	const taken = /EADDRINUSE[^\n]*?(\d+)\s*$/m.exec(text);
@@ -66,7 +66,7 @@ export async function requireListenable(listen: readonly string[]): Promise<void
 	}
 }
 
-/** Sentences on how a node with these addresses can be reached, for `doctor`. */
+/** Returns notes for `doctor` on how a node with these addresses can be reached. */
 export function reachabilityNotes(addresses: readonly string[], options: NetworkOptions): string[] {
 	const notes: string[] = [];
 	const relayed = addresses.some((address) => address.includes("/p2p-circuit"));

@@ -40,12 +40,12 @@ export class Discovery {
 		return this.#walk("filling the routing table", this.#dht.getClosestPeers(key, this.#options()));
 	}
 
-	/** Provides the federation's record. The others keep it only of a member. */
+	/** Provides the federation's record. Other nodes store it only if the provider is a member. */
 	provide(): Promise<void> {
 		return this.#walk("providing the record", this.#dht.provide(this.#provider, this.#options()));
 	}
 
-	/** Nodes that provide the federation's record, ourselves not among them. */
+	/** Finds the other nodes that provide the federation's record. */
 	async find(): Promise<Discovered[]> {
 		const found = new Map<PeerId, Set<string>>();
 		const add = (info: PeerInfo): void => {

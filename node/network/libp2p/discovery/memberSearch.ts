@@ -13,12 +13,15 @@ export interface MemberSearchOptions {
 	/** Finds the federation's nodes and dials their addresses. */
 	readonly discover: () => Promise<unknown>;
 	readonly isMember: () => boolean;
-	/** Whether there is a member without a connection, or none is known. */
+	/** Whether a member is disconnected or no member is known. */
 	readonly missesSomebody: () => boolean;
 	readonly longestPauseMs: number;
 }
 
-/** Fills the routing table shortly after peers appeared, then looks for missing members at doubling pauses. */
+/**
+ * Fills the routing table shortly after peers appear, then searches for missing members with exponential
+ * backoff.
+ */
 export class MemberSearch {
 	readonly #options: MemberSearchOptions;
 	#state: "new" | "waiting" | "looking" | "stopped" = "new";
@@ -30,12 +33,12 @@ export class MemberSearch {
 		this.#options = options;
 	}
 
-	/** There is a peer to ask. */
+	/** Starts the search. Call it once there is a peer to query. */
 	start(): void {
 		if (this.#state === "new") this.#wait();
 	}
 
-	/** The members have changed: the next look comes soon. */
+	/** Brings the next search forward after a membership change. */
 	hurry(): void {
 		if (this.#pauseMs === SOON_MS) return;
 		this.#pauseMs = SOON_MS;

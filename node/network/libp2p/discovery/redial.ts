@@ -66,7 +66,7 @@ export class Redialer {
 		return (this.#targets.get(peer)?.failures ?? 0) > 0;
 	}
 
-	/** Wanted peers without a link. */
+	/** Returns the wanted peers that have no link. */
 	missing(): PeerId[] {
 		return [...this.#targets.keys()].filter((peer) => !this.#isLinked(peer));
 	}
@@ -80,8 +80,7 @@ export class Redialer {
 		if (this.#stopped || target.busy || this.#isLinked(peer)) return;
 		clearTimeout(target.timer);
 		const backoff = Math.min(this.#capMs, FIRST_DELAY_MS * 2 ** Math.min(target.failures, 20));
-		// One side waits a little longer, so that both do not dial at the same moment and
-		// end with two connections.
+		// One side waits slightly longer, so that simultaneous dials do not create two connections.
 		const patience = this.#self > peer && target.failures === 0 ? 2.5 : 1;
 		const delayMs = backoff * patience * (0.7 + 0.6 * Math.random());
 		target.timer = setTimeout(() => void this.#try(peer, target), Math.min(delayMs, this.#capMs));

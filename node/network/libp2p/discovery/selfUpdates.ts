@@ -11,7 +11,7 @@ type Self = Pick<Node, "getMultiaddrs" | "getProtocols" | "getConnections" | "ad
 export function pushChanges(node: Self, push: () => Promise<void>): void {
 	const describe = () =>
 		JSON.stringify([node.getMultiaddrs().map(String).sort(), node.getProtocols().sort()]);
-	// A peer that connected during the start, as a relay does, may know less.
+	// A peer that connected during startup, such as a relay, may have outdated information.
 	let told = node.getConnections().length === 0 ? describe() : undefined;
 	node.addEventListener("self:peer:update", () => {
 		const now = describe();

@@ -62,14 +62,14 @@ export class Conduct {
 		return false;
 	}
 
-	/** Counts one control message; false (and a serious fault) when the peer floods. */
+	/** Counts one control message. If the peer is flooding, records a serious fault and returns false. */
 	message(peer: PeerId): boolean {
 		if (this.#record(peer).messages.take(1, this.#nowMs())) return true;
 		this.fault(peer, "network.message_flood", FAULT_POINTS.serious);
 		return false;
 	}
 
-	/** Counts bytes of the connection; false (and a serious fault) when the peer floods. */
+	/** Counts a connection's bytes. If the peer is flooding, records a serious fault and returns false. */
 	bytes(peer: PeerId, sizeBytes: number): boolean {
 		if (this.#record(peer).bytes.take(sizeBytes, this.#nowMs())) return true;
 		this.fault(peer, "network.byte_flood", FAULT_POINTS.serious);
@@ -100,7 +100,7 @@ export class Conduct {
 			const now = this.#nowMs();
 			const { messagesPerSecond, memberBytesPerSecond, strangerBytesPerSecond } = this.#limits;
 			const bytesPerSecond = peerClass === "member" ? memberBytesPerSecond : strangerBytesPerSecond;
-			// A candidate joins with a handful of requests; it needs no member's rate.
+			// A candidate joins with a handful of requests, so it does not need a member's rate limit.
 			const messages = peerClass === "member" ? messagesPerSecond : Math.min(20, messagesPerSecond);
 			record = {
 				messages: new TokenBucket(messages, messages * 5, now),

@@ -14,7 +14,7 @@ export class TrafficMeter {
 	readonly #nowMs: () => number;
 	readonly #onBytes: (peer: PeerId, sizeBytes: number) => boolean;
 
-	/** `onBytes` is asked at each arrival; answering false aborts the connection. */
+	/** `onBytes` is called whenever bytes arrive. Returning false aborts the connection. */
 	constructor(nowMs: () => number, onBytes: (peer: PeerId, sizeBytes: number) => boolean) {
 		this.#nowMs = nowMs;
 		this.#onBytes = onBytes;

@@ -1,7 +1,7 @@
 /** Batches non-urgent acknowledgments, so that each message does not cost a second one. */
 import { encodeFrame, FRAME } from "../wire/frames.ts";
 
-/** Far below the time after which a sender gives a message up. */
+/** This delay is far below the sender's timeout for a message. */
 const DELAY_MS = 1000;
 
 export class DelayedAcknowledgements {

@@ -8,7 +8,7 @@ export class Heartbeat {
 		this.#intervalMs = intervalMs;
 	}
 
-	/** @returns ends the calls */
+	/** @returns a function that stops the calls */
 	add(beat: () => void): () => void {
 		this.#beats.add(beat);
 		this.#timer ??= setInterval(() => {

@@ -34,7 +34,7 @@ export function encodeHello(hello: Hello): Uint8Array {
 }
 
 /**
- * Reads a peer's hello and holds it against ours. Throws {@link VersionMismatch},
+ * Reads a peer's hello and checks it against this node's. Throws {@link VersionMismatch},
  * `network.other_federation` or `network.malformed`.
  */
 export function readHello(bytes: Uint8Array, ours: Hello): Hello {

@@ -222,7 +222,7 @@ export class Link {
 		const now = this.#deps.nowMs();
 		const { silenceMs, heartbeatMs } = this.#deps.limits;
 		const seenMs = this.#deps.lastSeenMs() ?? now;
-		// To the nearest beat: timers are not exact.
+		// Round to the nearest beat, because timers are imprecise.
 		const isLongAgo = (ms: number) => now - ms > silenceMs - heartbeatMs / 2;
 		if (this.#pingSent !== undefined) {
 			if (!isLongAgo(Math.max(seenMs, this.#pingSent.atMs))) return;

@@ -7,7 +7,7 @@ import type { NetworkLog } from "../options.ts";
 /** The version fields that every hello contains. */
 export interface SpokenVersion {
 	readonly protocolVersion: number;
-	/** Name and version of its software, e.g. `althing 0.2.0`. */
+	/** The name and version of the peer's software, e.g. `althing 0.2.0`. */
 	readonly softwareVersion: string;
 }
 

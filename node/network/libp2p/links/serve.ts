@@ -132,7 +132,7 @@ export class ControlServer {
 			if (error instanceof VersionMismatch) {
 				this.#deps.onMismatch(connection, error);
 				const { protocolVersion, softwareVersion } = ours;
-				// Said from the other side's point of view: both ends name the same side as older.
+				// Worded from the peer's point of view, so that both ends name the same side as older.
 				const turned = mismatchText(ours, error.theirs);
 				this.#refuse(wire, { code, message: turned, speaks: { protocolVersion, softwareVersion } });
 				return false;

@@ -34,13 +34,13 @@ const offerSchema = z.strictObject({
 	transfer: bytes(16),
 	length: z.number().int().positive(),
 	sha256: bytes(32),
-	/** Id of the request of the receiver that this answers, or 0. */
+	/** The id of the receiver's request that this payload answers, or 0. */
 	replyTo: z.number().int().nonnegative(),
 });
 export type Offer = z.infer<typeof offerSchema>;
 
 const answerSchema = z.discriminatedUnion("kind", [
-	/** Send on from offset `have`. */
+	/** Tells the sender to continue from offset `have`. */
 	z.strictObject({ kind: z.literal("grant"), have: z.number().int().nonnegative() }),
 	z.strictObject({ kind: z.literal("refused"), code: z.string().max(80), message: z.string().max(500) }),
 ]);

@@ -30,7 +30,7 @@ import {
  */
 const SMALL_PART = 1 / 16;
 
-/** A payload on its way in; kept for a while when its stream breaks, so that it can resume. */
+/** An incoming payload. It is kept for a while after its stream breaks, so that the transfer can resume. */
 interface Partial_ {
 	readonly peer: PeerId;
 	/** Identifies the sender and the content. */
@@ -117,8 +117,8 @@ export class PayloadReceiver {
 		const wire: Wire = new Wire(stream, MAX_OFFER_BYTES, {
 			onFrame: (frame) => {
 				const offer = readOffer(frame);
-				// Until the grant no further byte may come: flow control is ours, not Yamux's,
-				// which widens the window whether or not we have consumed anything.
+				// No further bytes are allowed before the grant. We do our own flow control, because Yamux widens the
+				// window whether or not we have consumed anything.
 				wire.raw(() => {
 					this.#conduct.fault(peer, "network.ungranted_payload", FAULT_POINTS.serious);
 					throw malformed("payload bytes before they were granted");
@@ -208,7 +208,8 @@ export class PayloadReceiver {
 		const waitMs = this.#limits.payloadWaitMs + queueMs(length);
 		const wait = AbortSignal.any([ended, AbortSignal.timeout(waitMs)]);
 		const permit = await permits.acquire(peer, wait, length);
-		// The same may have been offered on another stream, and begun or broken there, while this one waited.
+		// While this offer waited, the same payload may have been offered on another stream, and started or
+		// broken there.
 		const begun = this.#takeOver(content, key, stream);
 		if (begun !== undefined) {
 			permit.release();
@@ -277,7 +278,7 @@ export class PayloadReceiver {
 		}
 		const transfer = toHex(offer.transfer);
 		rememberHash(partial.bytes, offer.sha256);
-		// Its sender missed the verdict and sent all of it again: one is kept, and one permit.
+		// The sender missed the verdict and resent the whole payload. Keep one copy and one permit.
 		this.claim(peer, transfer);
 		const expiry = setTimeout(() => {
 			this.#log.warn({ peer }, "a payload was never claimed by its message");
@@ -295,7 +296,9 @@ export class PayloadReceiver {
 		partial.expiry = setTimeout(() => this.#drop(partial), this.#limits.payloadWaitMs);
 	}
 
-	/** Parked partials must not keep live transfers waiting: the peer's own goes first, then the oldest, if that helps. */
+	/**
+	 * Evicts parked partial payloads if that unblocks a live transfer: the peer's own first, then the oldest.
+	 */
 	#evict(peer: PeerId, sizeBytes: number): void {
 		const permits = this.#permitsFor(sizeBytes);
 		const parked = [...this.#partial.values()].filter(

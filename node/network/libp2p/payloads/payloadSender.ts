@@ -24,7 +24,10 @@ import {
 
 const ATTEMPTS = 4;
 
-/** Sends payloads: offers, waits for the grant, sends from where the receiver is, resumes after a break. */
+/**
+ * Sends payloads. Makes an offer, waits for the grant, sends from the receiver's offset, and resumes after a
+ * break.
+ */
 export class PayloadSender {
 	readonly #limits: NetworkLimits;
 	readonly #log: NetworkLog;
@@ -36,7 +39,7 @@ export class PayloadSender {
 		limits: NetworkLimits;
 		log: NetworkLog;
 		protocol: string;
-		/** An open connection; waits a while for one, and rejects with `network.unreachable`. */
+		/** Returns an open connection, waiting a while if necessary. Rejects with `network.unreachable`. */
 		connection: (peer: PeerId) => Promise<Connection>;
 	}) {
 		this.#limits = deps.limits;

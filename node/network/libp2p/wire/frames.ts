@@ -28,7 +28,7 @@ export type FrameType = (typeof FRAME)[keyof typeof FRAME];
 
 export interface Frame {
 	readonly type: FrameType;
-	/** Chosen by the side that asks; the answer repeats it. */
+	/** The request id, chosen by the requester and repeated in the response. */
 	readonly id: number;
 	/** Channel or method; empty otherwise. */
 	readonly name: string;
@@ -104,7 +104,7 @@ export function readInlinePayload(bytes: Uint8Array, maxBlobBytes: number): Pack
 	return { body: bytes.subarray(4, blobAt), blob: new Uint8Array(bytes.subarray(blobAt)) };
 }
 
-/** Big-endian; bytes beyond the end count as zeros. */
+/** Reads a big-endian integer. Bytes past the end count as zeros. */
 function uint32At(bytes: Uint8Array, at: number): number {
 	let value = 0;
 	for (let i = at; i < at + 4; i++) value = value * 256 + (bytes[i] ?? 0);

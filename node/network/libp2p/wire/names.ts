@@ -5,7 +5,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { PROTOCOL_VERSION } from "../../../../protocols/version.ts";
 
-/** The names a federation's nodes use on the wire; another federation's differ in all of them. */
+/** The names that a federation's nodes use on the wire. Every name is unique to the federation. */
 export interface FederationNames {
 	readonly tag: string;
 	/**

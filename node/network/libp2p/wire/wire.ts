@@ -27,7 +27,7 @@ function waitDrain(stream: Stream, signal?: AbortSignal): Promise<void> {
 			else reject(error);
 		};
 		const clear = (): boolean => !stream.writableNeedsDrain && stream.writeBufferLength === 0;
-		// The stream's own drain listener sends the rest in a microtask; look after it has.
+		// The stream's own drain listener sends the rest in a microtask, so check afterward.
 		const onDrain = (): void => {
 			setImmediate(() => {
 				if (stream.status !== "open") onClose();
@@ -48,7 +48,7 @@ function waitDrain(stream: Stream, signal?: AbortSignal): Promise<void> {
 }
 
 export interface WireEvents {
-	/** One frame without its length. A throw aborts the stream. */
+	/** Receives one frame without its length prefix. Throwing aborts the stream. */
 	onFrame(frame: Uint8Array): void;
 	/** Called once, whichever side ended the stream. */
 	onEnd(error: Error | undefined): void;
