@@ -499,6 +499,7 @@ class JobPlanProtocols2(TypedDict):
 class JobPlan(TypedDict):
     forecast: NotRequired[JobPlanForecast]
     noForecast: NotRequired[str]
+    notices: NotRequired[List[str]]
     protocol: NotRequired[str]
     isChosen: bool
     participants: int
@@ -1680,8 +1681,26 @@ class ErasureOrderResult(TypedDict):
     jobs: List[ErasureListResultJobs]
 
 
+class ErasureRetrainResultJob(TypedDict):
+    id: str
+    name: str
+    technique: str
+    techniqueTitle: NotRequired[str]
+    tracked: NotRequired[Literal[True]]
+    singleOrganization: NotRequired[Literal[True]]
+    dataset: NotRequired[str]
+    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
+    decision: Literal["pending", "accepted", "rejected"]
+    proposer: str
+    createdAt: str
+    round: int
+    rounds: int
+    reason: NotRequired[str]
+    notices: NotRequired[List[str]]
+
+
 class ErasureRetrainResult(TypedDict):
-    job: JobSummary
+    job: ErasureRetrainResultJob
     withOwnRecords: bool
 
 
