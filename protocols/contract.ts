@@ -20,11 +20,13 @@ export type { PeerId };
 export interface Outgoing<Message> {
 	readonly to: PeerId;
 	readonly message: Message;
-	/** Sent in chunks beside the message and handed over with it, whole and hash-checked. */
+	/**
+	 * Sent in chunks alongside the message, and delivered with it once complete and verified against its hash.
+	 */
 	readonly blob?: Uint8Array | undefined;
 }
 
-/** Ask to be called back through `expired(id)`; setting an id again replaces it. */
+/** Requests a callback through `expired(id)`. Setting the same id again replaces the timer. */
 export interface Timer {
 	readonly id: string;
 	/** Milliseconds from now; `null` cancels the timer. */

@@ -1,4 +1,4 @@
-/** Collects the effects of one step of a machine, in the order in which they were asked for. */
+/** Collects the effects of one step of a state machine, in the order in which they were requested. */
 import { AlthingError } from "../crypto/error.ts";
 import type { Effects, Fault, Outgoing, PeerId, Timer, Work } from "./contract.ts";
 

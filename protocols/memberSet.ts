@@ -1,7 +1,11 @@
 /** Encodes subsets of a cohort as bitmaps, with one bit per member in the cohort's order. */
 import type { PeerId } from "../crypto/primitives/identity.ts";
 
-/** Bit i, counted from the low end of byte i / 8, says whether `cohort[i]` belongs. @param cohort distinct */
+/**
+ * Encodes a subset as a bitmap. Bit i, counted from the low end of byte i / 8, is set if `cohort[i]` is in
+ * the subset.
+ * @param cohort distinct members
+ */
 export function encodeMembers(cohort: readonly PeerId[], subset: Iterable<PeerId>): Uint8Array {
 	const bits = new Uint8Array(Math.ceil(cohort.length / 8));
 	let places: ReadonlyMap<PeerId, number> | undefined;
@@ -19,7 +23,10 @@ export function encodeMembers(cohort: readonly PeerId[], subset: Iterable<PeerId
 	return bits;
 }
 
-/** The members in a set, in the cohort's order; undefined for bits of a wrong length or beyond the cohort. */
+/**
+ * Decodes a bitmap into members, in the cohort's order. Returns undefined if it has the wrong length or sets
+ * bits beyond the cohort.
+ */
 export function decodeMembers(cohort: readonly PeerId[], bits: Uint8Array): PeerId[] | undefined {
 	if (bits.length !== Math.ceil(cohort.length / 8)) return undefined;
 	const beyond = cohort.length % 8;

@@ -34,6 +34,6 @@ export interface Wait {
 	readonly remaining?: readonly PeerId[] | undefined;
 	/** The round in progress. The previous one may not be certified yet. */
 	readonly round?: number | undefined;
-	/** When the round began here, by the machine's clock. */
+	/** When the round began at this node, on the machine's clock. */
 	readonly sinceMs?: number | undefined;
 }

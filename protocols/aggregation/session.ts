@@ -36,7 +36,7 @@ export class AggregationSession {
 		this.#participant = new Participant(this.#context);
 	}
 
-	/** Hex of sidPre: equal on nodes with the same view of model, configuration and cohort. */
+	/** sidPre in hex. It is equal on nodes that have the same view of the model, configuration and cohort. */
 	get id(): string {
 		return toHex(this.#context.sidPre);
 	}
@@ -107,8 +107,8 @@ export class AggregationSession {
 	}
 
 	/**
-	 * Buffered rounds: this node has a contribution ready, computed from this version of the model, and joins
-	 * the roster if there is room left.
+	 * Buffered rounds: offers a contribution computed from this model version. The node joins the roster if
+	 * there is room.
 	 */
 	offer(version: number): AggregationEffects {
 		return this.#step((out) => this.#participant.contributor.offer(version, out));
@@ -135,7 +135,7 @@ export class AggregationSession {
 		this.#participant.contributor.dropVectors();
 	}
 
-	/** Answers `input_wanted` when there is no input for now: {@link provideInput} may still follow. */
+	/** Answers `input_wanted` when there is no input yet. {@link provideInput} may still follow. */
 	absent(): AggregationEffects {
 		return this.#step((out) => this.#participant.contributor.absent(out));
 	}
@@ -206,7 +206,7 @@ export class AggregationSession {
 		});
 	}
 
-	/** Runs a step, delivering messages from this node to itself within it. */
+	/** Runs a step, and delivers this node's messages to itself within that step. */
 	#step(run: (out: Outbox) => void): AggregationEffects {
 		const out = new Outbox();
 		run(out);

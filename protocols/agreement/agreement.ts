@@ -39,7 +39,7 @@ export type AgreementOutput =
 	/** Answer with {@link JobAgreement.respond}. A member that accepts after the start joins late. */
 	| { readonly kind: "proposed"; readonly proposal: JobProposal }
 	| { readonly kind: "response"; readonly response: JobResponse }
-	/** Generation 0 starts the job; each further one has the same participants and more. */
+	/** Generation 0 starts the job. Each later generation keeps the participants and adds more. */
 	| ({ readonly kind: "started" } & CertifiedStart)
 	/** The job ended before this member answered. */
 	| { readonly kind: "missed" }
@@ -51,13 +51,13 @@ type Step = Effects<AgreementMessage, never, AgreementOutput>;
 
 export interface JobAgreementOptions extends StartRules {
 	readonly self: SigningKey;
-	/** Declared with an acceptance, for the job's selection of participants. */
+	/** The characteristics declared with an acceptance, for the job's participant selection. */
 	readonly characteristics?: Characteristics | undefined;
 	/** How long the leader waits for members that have not answered, once enough have accepted. */
 	readonly gatherMs: number;
 	/** How long a leader may take before the next in line proposes the start. */
 	readonly leaderTimeoutMs: number;
-	/** Whether members may join the job once it has started. True where absent. */
+	/** Whether members may join the job after it has started. Defaults to true. */
 	readonly joinable?: boolean;
 	/** Identifies the key that provides the job's beacon, or returns undefined if there is none. */
 	readonly beaconKey?: StartDecisionOptions["beaconKey"];
@@ -68,7 +68,7 @@ export interface JobAgreementOptions extends StartRules {
 
 const TICK_MS = 250;
 const RESEND_MS = 1000;
-/** While a person is asked nothing changes for hours: repetition slows down to this. */
+/** The maximum resend interval. Nothing changes for hours while a person's approval is pending. */
 const MAX_RESEND_MS = 30_000;
 /**
  * Every this many retransmissions, a node also forwards other members' messages, in case their authors cannot
@@ -82,13 +82,15 @@ export class JobAgreement {
 	readonly #others: readonly PeerId[];
 	readonly #alive = new Set<PeerId>();
 	readonly #responses = new Map<PeerId, JobResponse>();
-	/** The last of each member: a late one opens its commitment anew for each start that it hopes to be in. */
+	/**
+	 * Each member's latest reveal. A late member reveals its nonce again for each start that it wants to join.
+	 */
 	readonly #reveals = new Map<PeerId, NonceReveal>();
 	/** By generation. */
 	readonly #starts: CertifiedStart[] = [];
 	/** The participants of the latest start. */
 	#participants: ReadonlySet<PeerId> = new Set();
-	/** On the next generation. */
+	/** The consensus instance for the next generation. */
 	#decision: StartDecision;
 	#nonce: Uint8Array | undefined;
 	#abort: JobAbort | undefined;
@@ -96,7 +98,7 @@ export class JobAgreement {
 	/** Whether the job is closed to joiners, according to this node or f + 1 others. */
 	#over = false;
 	readonly #saidOver = new Set<PeerId>();
-	/** Since when the next start could be proposed. */
+	/** The time since which the next start could have been proposed. */
 	#enoughSinceMs: number | undefined;
 	#lastResendMs = Number.NEGATIVE_INFINITY;
 	#resendMs = RESEND_MS;
@@ -144,7 +146,7 @@ export class JobAgreement {
 		return this.#starts.at(-1);
 	}
 
-	/** Whether the job's first start was certified before the decision protocol: under release 0.1. */
+	/** Whether the job's first start was certified by release 0.1, which predates BFT consensus. */
 	get startedByOldRelease(): boolean {
 		const [first] = this.#starts;
 		return first !== undefined && "votes" in first.certificate;
@@ -232,7 +234,7 @@ export class JobAgreement {
 		return out.effects();
 	}
 
-	/** Asks a member for starts that it seems to know, and this one does not. */
+	/** Asks a member for starts that it appears to know and this member does not. */
 	ask(holder: PeerId): Step {
 		const out = this.#collector();
 		if (this.#others.includes(holder)) this.#askForStarts(out, holder);
@@ -290,7 +292,7 @@ export class JobAgreement {
 			case "decision":
 				if (message.generation === this.#generation && !this.#isClosed)
 					this.#decision.receive(from, message.message, message.start, out);
-				// A repetition: its sender missed the outcome. Or we did.
+				// This is a retransmission, so either its sender or this member missed the outcome.
 				else if (message.generation > this.#generation || message.message.asks)
 					this.#bringUp(out, from, message.generation);
 				break;
@@ -323,7 +325,7 @@ export class JobAgreement {
 		return out.effects();
 	}
 
-	/** The next start that is to be decided. */
+	/** The generation of the next start to be decided. */
 	get #generation(): number {
 		return this.#starts.length;
 	}
@@ -333,7 +335,7 @@ export class JobAgreement {
 		return this.#abort === undefined && !this.#refused && !this.#isClosed;
 	}
 
-	/** Whether the participants stay as they are. */
+	/** Whether the set of participants is final. */
 	get #isClosed(): boolean {
 		return this.#over || (this.#starts.length > 0 && this.#options.joinable === false);
 	}
@@ -421,14 +423,17 @@ export class JobAgreement {
 	#receiveReveal(out: Collector, from: PeerId, reveal: NonceReveal): void {
 		const response = this.#responses.get(reveal.peer);
 		const known = this.#reveals.get(reveal.peer);
-		// Its response may be under way still; both are repeated.
+		// The member's response may still be in transit. Both messages are resent.
 		if (response === undefined) return;
 		if (known !== undefined && (known.generation ?? 0) >= (reveal.generation ?? 0)) return;
 		if (opensCommitment(this.proposal, response, reveal)) this.#reveals.set(reveal.peer, reveal);
 		else this.#forged(out, from, "reveal");
 	}
 
-	/** Whatever can happen now: a start that was decided, our nonce, a proposal, the end of the job's hopes. */
+	/**
+	 * Takes every step that is possible: begins a decided start, reveals this member's nonce, proposes a start,
+	 * or gives up on the job.
+	 */
 	#advance(out: Collector, nowMs: number): void {
 		this.#beginDecided(out);
 		if (!this.isOpen) return;

@@ -35,14 +35,14 @@ export const proposalSchema = z.strictObject({
 	nonce: bytes(16),
 	signature: signatureBytes,
 });
-/** A job put before the federation, signed by the organization that submits it. */
+/** A job proposed to the federation, signed by the submitting organization. */
 export type JobProposal = z.infer<typeof proposalSchema>;
 
 export const responseSchema = z.strictObject({
 	jobId,
 	peer: peerId,
 	accept: z.boolean(),
-	/** Hash of the nonce that this member will reveal: its part of the job's beacon. */
+	/** The hash of the nonce that this member will reveal as its contribution to the job's beacon. */
 	commitment: hashBytes,
 	reason: z.string().max(MAX_REASON_LENGTH),
 	/** The characteristics that the job's client selection asks an accepting member to declare. */
@@ -53,7 +53,7 @@ export const responseSchema = z.strictObject({
 });
 export type JobResponse = z.infer<typeof responseSchema>;
 
-/** A start has at least one participant more than the one before. */
+/** Bounded because each start has at least one more participant than the previous one. */
 const MAX_GENERATION = 1024;
 const generation = z.int().min(0).max(MAX_GENERATION);
 
@@ -73,9 +73,12 @@ export type NonceReveal = z.infer<typeof revealSchema>;
 export const startSchema = z.strictObject({
 	jobId,
 	charterHash: hashBytes,
-	/** Sorted by peer; acceptance and reveal of each participant. */
+	/** The acceptance and reveal of each participant, sorted by peer. */
 	participants: z.array(z.strictObject({ response: responseSchema, reveal: revealSchema })).max(1024),
-	/** The federation's key that gives the job's beacon (decision 006); without one the participants' nonces do. */
+	/**
+	 * The federation key that produces the job's beacon (decision 006). Without a key, the beacon comes from
+	 * the participants' nonces.
+	 */
 	beaconKey: hashBytes.optional(),
 });
 /** The value that members decide: the participants and their beacon contributions. */
@@ -85,7 +88,9 @@ export type JobStart = z.infer<typeof startSchema>;
 export const startCertificateSchema = z.union([certificateSchema, quorumCertificateSchema]);
 export type StartCertificate = z.infer<typeof startCertificateSchema>;
 
-/** The decided start of one generation: 0 is the first, each further one has more participants. */
+/**
+ * The decided start of one generation. Generation 0 is the first, and each later one has more participants.
+ */
 export interface CertifiedStart {
 	readonly generation: number;
 	readonly start: JobStart;
@@ -138,7 +143,7 @@ export function encodeAgreementMessage(message: AgreementMessage): Uint8Array {
 	return encodeCanonical(message as never);
 }
 
-/** @throws AlthingError `agreement.malformed` when the bytes are no message of this protocol. */
+/** @throws AlthingError `agreement.malformed` if the bytes are not a message of this protocol */
 export function decodeAgreementMessage(encoded: Uint8Array): AgreementMessage {
 	return decodeMessageOf("agreement", agreementMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }
@@ -166,7 +171,7 @@ function proposalBytes(proposal: Omit<JobProposal, "signature">): Uint8Array {
 	]);
 }
 
-/** Puts a job before the federation, signed by its submitter. */
+/** Signs a job proposal as its submitter. */
 export function signProposal(
 	key: SigningKey,
 	proposal: Omit<JobProposal, "signature" | "submitter">,
@@ -175,7 +180,7 @@ export function signProposal(
 	return { ...unsigned, signature: key.sign(proposalBytes(unsigned)) };
 }
 
-/** True when the proposal is its submitter's own. */
+/** Whether the proposal is signed by its submitter. */
 export function verifyProposal(proposal: JobProposal): boolean {
 	return verifySignature(proposal.submitter, proposalBytes(proposal), proposal.signature);
 }
@@ -206,7 +211,7 @@ function abortBytes(scope: Scope, a: Omit<JobAbort, "signature">): Uint8Array {
 	return encodeCanonical(["althing/job-abort/1", scope.federationId, a.jobId, a.by, a.reason]);
 }
 
-/** A member's signed answer. */
+/** Signs a member's response. */
 export function signResponse(
 	scope: Scope,
 	key: SigningKey,
@@ -216,12 +221,12 @@ export function signResponse(
 	return { ...unsigned, signature: key.sign(responseBytes(scope, unsigned)) };
 }
 
-/** True when the response is its author's own, in this federation. */
+/** Whether the response is signed by its author for this federation. */
 export function verifyResponse(scope: Scope, response: JobResponse): boolean {
 	return verifySignature(response.peer, responseBytes(scope, response), response.signature);
 }
 
-/** Opens this member's commitment. */
+/** Signs the reveal that opens this member's commitment. */
 export function signReveal(
 	scope: Scope,
 	key: SigningKey,
@@ -236,7 +241,7 @@ export function verifyReveal(scope: Scope, reveal: NonceReveal): boolean {
 	return verifySignature(reveal.peer, revealBytes(scope, reveal), reveal.signature);
 }
 
-/** The submitter's abort. */
+/** Signs the submitter's abort. */
 export function signAbort(
 	scope: Scope,
 	key: SigningKey,

@@ -17,7 +17,7 @@ export interface StartDecisionOptions {
 	readonly self: SigningKey;
 	readonly rules: StartRules;
 	readonly generation: number;
-	/** The start of the generation before; undefined for the first. */
+	/** The start of the previous generation. Undefined for the first. */
 	readonly before: JobStart | undefined;
 	/** Identifies the key that provides the job's beacon, or returns undefined if none is known. */
 	readonly beaconKey?: (() => Uint8Array | undefined) | undefined;
@@ -115,7 +115,7 @@ export class StartDecision {
 
 	/** Call about four times a second while there is something to decide. */
 	tick(out: Collector, nowMs: number): void {
-		// The key that a start names may have become known here.
+		// This member may have learned the key that a start names in the meantime.
 		this.#decision.reconsider(this.#sink(out));
 		if (this.#isOwnStartOutdated) this.#decision.skip(this.#sink(out));
 		this.#pace.tick(this.#decision, this.#sink(out), nowMs);
@@ -147,7 +147,10 @@ export class StartDecision {
 		return equalBytes(beaconKey, expected);
 	}
 
-	/** Whether this member, leading, proposed a start before it knew the key: members that know it will not vote. */
+	/**
+	 * Whether this member, as leader, proposed a start before it knew the key. Members that know the key will
+	 * not vote for it.
+	 */
 	get #isOwnStartOutdated(): boolean {
 		const { leads, isFree, proposed } = this.#decision;
 		return leads && isFree && proposed.some((value) => !this.#isAcceptable(toHex(value)));

@@ -30,11 +30,11 @@ export interface StartRules {
 	readonly proposal: JobProposal;
 	/** The members under the charter that the proposal names. */
 	readonly electorate: Electorate;
-	/** Fewest participants the charter allows a job to start with. */
+	/** The minimum number of participants that the charter requires to start a job. */
 	readonly minimumCohort: number;
 }
 
-/** Acceptances that a start needs. */
+/** Returns the number of acceptances that a start requires. */
 export function acceptancesNeeded({ electorate, minimumCohort }: StartRules): number {
 	return Math.max(quorum(electorate), minimumCohort);
 }

@@ -23,14 +23,20 @@ const promiseSchema = z.discriminatedUnion("kind", [
 		response: responseSchema.extend({ reason: z.string() }),
 		nonce: bytes(32),
 	}),
-	/** A part of the decision on a generation's start; with our vote for a start, its content. */
+	/**
+	 * Part of the decision on a generation's start. This member's vote for a start is stored with the start's
+	 * content.
+	 */
 	z.strictObject({
 		kind: z.literal("decision"),
 		generation,
 		kept: keptSchema,
 		start: startSchema.optional(),
 	}),
-	/** Read only: a ballot of format 1, which bound for ever, with the start that it was for. */
+	/**
+	 * Read but never written: a format 1 ballot, which was binding forever, with the start that it was cast
+	 * for.
+	 */
 	z.strictObject({ kind: z.literal("ballot"), ballot: ballotSchema, start: startSchema.optional() }),
 	/** A record without a generation is the first start, certified in format 1. */
 	z.strictObject({
@@ -57,7 +63,7 @@ export function decodeWriteAhead(record: Uint8Array): AgreementWriteAhead {
 }
 
 /**
- * The proposal among a job's journal records, needed to construct its JobAgreement again.
+ * Finds the proposal in a job's journal records. It is needed to reconstruct the job's JobAgreement.
  * @throws AlthingError `agreement.bad_record`
  */
 export function proposalAmong(promises: readonly Uint8Array[]): JobProposal | undefined {

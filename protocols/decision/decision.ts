@@ -29,7 +29,7 @@ import {
  * certificates and sends them on request.
  */
 const MAX_ITERATIONS_AHEAD = 16;
-/** Certificates in one message, at most. */
+/** The maximum size of the certificates in one message. */
 const CERTIFICATE_BYTES = 256 * 1024;
 /** The maximum number of statements per message, at about 200 bytes each. */
 const MAX_STATEMENTS_AT_ONCE = 1024;
@@ -96,9 +96,9 @@ export interface DecisionState {
 	decided: Certificate | undefined;
 	/** This member's current iteration. */
 	iteration: number;
-	/** Repetitions in this iteration: each goes to one leader further on. */
+	/** The number of retransmissions in this iteration. Each goes to the next leader in line. */
 	repetitions: number;
-	/** The pause of a leader that inherits a notarized value is over. */
+	/** Whether the pause of a leader that inherits a notarized value is over. */
 	paused: boolean;
 }
 
@@ -194,7 +194,7 @@ export class Decision {
 		return this.leader === this.#options.self.peer;
 	}
 
-	/** True when a fresh value may be proposed in the present iteration. */
+	/** Whether a fresh value may be proposed in the current iteration. */
 	get isFree(): boolean {
 		return isFree(this.#proven, this.iteration);
 	}
@@ -234,7 +234,7 @@ export class Decision {
 		);
 	}
 
-	/** Whether this member has voted in the present iteration. */
+	/** Whether this member has voted in the current iteration. */
 	get hasVoted(): boolean {
 		return this.#own(this.iteration).vote !== undefined;
 	}
@@ -251,13 +251,13 @@ export class Decision {
 		this.#advance(out);
 	}
 
-	/** A leader that inherits a notarized value has waited for its decision long enough. */
+	/** Ends the pause in which a leader that inherits a notarized value waits for its decision. */
 	endPause(out: DecisionSink): void {
 		this.state.paused = true;
 		this.#advance(out);
 	}
 
-	/** Whether this member has skipped the present iteration, and waits for others to. */
+	/** Whether this member has skipped the current iteration and is waiting for the others to do so. */
 	get hasSkipped(): boolean {
 		return this.#own(this.iteration).skip;
 	}
@@ -324,7 +324,7 @@ export class Decision {
 		return found;
 	}
 
-	/** @returns false for a certificate that proves nothing; the rest of its message is not looked at */
+	/** @returns false for an invalid certificate, in which case the rest of its message is ignored */
 	#prove(certificate: Certificate, from: PeerId, out: DecisionSink): boolean {
 		const { slot, electorate } = this.#options;
 		if (this.#has(certificate.statement)) return true;
@@ -344,7 +344,7 @@ export class Decision {
 		if (here?.get(keyOf(statement))?.signatures.has(by) === true) return true;
 		const earlier = [...(here?.values() ?? [])].filter(({ signatures }) => signatures.has(by));
 		const against = earlier.find((other) => contradicts(other.statement, statement));
-		// Two contradicting statements prove all there is to prove.
+		// Two contradicting statements are already sufficient proof.
 		if (
 			against !== undefined &&
 			earlier.some((one) => one !== against && contradicts(one.statement, against.statement))
@@ -395,7 +395,7 @@ export class Decision {
 		keep(this.state, certificate);
 	}
 
-	/** Does all that the rules allow now. */
+	/** Takes every step that the rules currently allow. */
 	#advance(out: DecisionSink): void {
 		const { state } = this;
 		let changed = true;
@@ -438,7 +438,7 @@ export class Decision {
 		const { prefersFresh, offer } = this.#options;
 		if (carried !== undefined) {
 			const carries = !this.isFree || prefersFresh?.(carried) !== true;
-			// Usually the decision comes before the pause is over, and nothing is proposed again.
+			// The decision usually arrives before the pause ends, so nothing is proposed again.
 			if (carries) return notarized.has(iteration - 1) && !paused ? undefined : carried;
 		}
 		return this.isFree ? offer(iteration) : undefined;
@@ -504,7 +504,7 @@ export class Decision {
 			const [value, skip] = [notarized.get(earlier), skipped.get(earlier)];
 			if (value !== undefined) way.push(value);
 			if (skip !== undefined) way.push(skip);
-			// All skips, where there are no gaps, also prove that a fresh value may be proposed.
+			// A gapless sequence of skip certificates also proves that a fresh value may be proposed.
 			if (value !== undefined && !isFree) break;
 		}
 		return way.reverse();

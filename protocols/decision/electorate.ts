@@ -9,7 +9,7 @@ export const MAX_ELECTORATE = 1024;
 export interface Electorate {
 	/** Sorted, without duplicates. */
 	readonly members: readonly PeerId[];
-	/** f, with 0 <= f and quorum <= n. */
+	/** The number f of corrupt members tolerated, with 0 <= f and quorum <= n. */
 	readonly corruption: number;
 }
 
@@ -33,7 +33,10 @@ export function quorum(electorate: Electorate): number {
 	return q;
 }
 
-/** A quorum of all members. @throws AlthingError `decision.electorate` */
+/**
+ * Returns the rule that requires a quorum of the whole electorate.
+ * @throws AlthingError `decision.electorate`
+ */
 export function quorumOfAll(electorate: Electorate): QuorumRule {
 	const q = quorum(electorate);
 	return (signers) => signers.size >= q;

@@ -9,7 +9,7 @@ import {
 	signedStatementSchema,
 } from "./statements.ts";
 
-/** Iterations whose certificates travel together. */
+/** The maximum number of iterations whose certificates are sent together. */
 const MAX_CERTIFICATES = 128;
 /** Twice the statements that the largest electorate gossips for two iterations. */
 const MAX_STATEMENTS = 4096;

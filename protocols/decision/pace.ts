@@ -19,7 +19,7 @@ export interface PaceOptions {
 
 const FIRST_REPETITION_MS = 1000;
 const SLOWEST_REPETITION_MS = 30_000;
-/** 2^20 times the first patience is longer than any absence. */
+/** 2^20 times the initial timeout is longer than any absence. */
 const MAX_DOUBLINGS = 20;
 
 export class Pace {

@@ -3,7 +3,7 @@
  * explore every reachable set of statements (README.md, "Safety").
  */
 
-/** Names a value: the hex text of its hash. */
+/** Identifies a value by its hash in hex. */
 type ValueKey = string;
 
 /** A member's own statements in one iteration. */
@@ -27,7 +27,7 @@ export interface Rules {
 	mayFinalize(own: Own, proven: Proven, iteration: number, value: ValueKey): boolean;
 }
 
-/** The value was notarized earlier, and every iteration since was skipped. */
+/** Whether the value was notarized earlier and every iteration since was skipped. */
 function isCarried(proven: Proven, iteration: number, value: ValueKey): boolean {
 	for (let earlier = iteration - 1; earlier >= 0; earlier--) {
 		if (proven.notarized(earlier, value)) return true;
@@ -36,7 +36,7 @@ function isCarried(proven: Proven, iteration: number, value: ValueKey): boolean 
 	return false;
 }
 
-/** Every earlier iteration was skipped: any value may be proposed. */
+/** Whether every earlier iteration was skipped, so that any value may be proposed. */
 export function isFree(proven: Proven, iteration: number): boolean {
 	for (let earlier = 0; earlier < iteration; earlier++) if (!proven.skipped(earlier)) return false;
 	return true;

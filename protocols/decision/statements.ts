@@ -35,7 +35,7 @@ const statementSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("vote"), iteration, value: hashBytes }),
 	/** Nothing is to be decided in this iteration. */
 	z.strictObject({ kind: z.literal("skip"), iteration }),
-	/** A quorum voted for this value in this iteration: it is to be decided. */
+	/** A quorum voted for this value in this iteration, so it should be decided. */
 	z.strictObject({ kind: z.literal("final"), iteration, value: hashBytes }),
 ]);
 
@@ -45,12 +45,12 @@ export const signedStatementSchema = z.strictObject({
 	signature: signatureBytes,
 });
 
-/** A quorum of equal statements. */
+/** A quorum of signatures on the same statement. */
 export const certificateSchema = z.strictObject({
 	statement: statementSchema,
 	/** One bit for each member of the electorate, in its order. */
 	signers: bytesUpTo(MAX_SIGNERS / 8),
-	/** Theirs, in the same order, 64 bytes each. */
+	/** The signers' signatures, in the same order, 64 bytes each. */
 	signatures: bytesUpTo(SIGNATURE_BYTES * MAX_SIGNERS),
 });
 
@@ -64,7 +64,7 @@ export type Statement = z.infer<typeof statementSchema>;
 export type SignedStatement = z.infer<typeof signedStatementSchema>;
 export type Certificate = z.infer<typeof certificateSchema>;
 
-/** Equal for equal statements only. */
+/** Returns a key that identifies the statement uniquely. */
 export function keyOf(statement: Statement): string {
 	return `${statement.kind}/${statement.iteration}/${"value" in statement ? toHex(statement.value) : ""}`;
 }
@@ -79,12 +79,12 @@ export function signStatement(key: SigningKey, slot: Slot, statement: Statement)
 	return { by: key.peer, statement, signature: key.sign(statementBytes(slot, statement)) };
 }
 
-/** True when `by` signed the statement in this slot; whether it may vote there is for the caller to know. */
+/** Whether `by` signed the statement in this slot. The caller must check that `by` may vote there. */
 export function isSigned(slot: Slot, { by, statement, signature }: SignedStatement): boolean {
 	return verifySignature(by, statementBytes(slot, statement), signature);
 }
 
-/** @param members the electorate's, sorted */
+/** @param members the electorate's members, sorted */
 export function certificateOf(
 	members: readonly PeerId[],
 	statement: Statement,
@@ -111,8 +111,8 @@ export function signersOf(
 }
 
 /**
- * True when a quorum signed the statement in this slot. Signers are counted before any signature is checked: a
- * message without a quorum costs nothing.
+ * Whether a quorum signed the statement in this slot. Signers are counted first, so a message without a
+ * quorum costs no signature checks.
  */
 export function isCertified(
 	members: readonly PeerId[],
@@ -125,7 +125,10 @@ export function isCertified(
 	return verifySignatures(statementBytes(slot, certificate.statement), signers, certificate.signatures);
 }
 
-/** True when no honest member signs both: two values in one iteration, or skipping what was finalized. */
+/**
+ * Whether no honest member would sign both statements: two values in one iteration, or a skip of an iteration
+ * that it finalized.
+ */
 export function contradicts(a: Statement, b: Statement): boolean {
 	if (a.iteration !== b.iteration) return false;
 	if (a.kind !== b.kind) return a.kind !== "vote" && b.kind !== "vote";

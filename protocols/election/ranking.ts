@@ -9,15 +9,18 @@ export interface RankingContext {
 	readonly jobId: string;
 	/** Hash of the charter version the job was started under. */
 	readonly charterHash: Uint8Array;
-	/** 32-byte beacon: the last round's if the federation's key gave it, else that of the job's start. */
+	/**
+	 * A 32-byte beacon: the last round's if the federation's key produced it, and otherwise the beacon of the
+	 * job's start.
+	 */
 	readonly seed: Uint8Array;
 	readonly epoch: number;
 }
 
 /**
- * The members by SHA-256(domain | federation | charter | job | seed | epoch | peer), those in
- * `recentSurvivors` (whose contributions were in the last certified sum: a quorum has just seen them) before all
- * others. The first leads; the next in line follow.
+ * Ranks the members by SHA-256(domain | federation | charter | job | seed | epoch | peer). Members in
+ * `recentSurvivors` come first: they contributed to the last certified sum, so a quorum has just seen them.
+ * The first member leads, and the others follow in order.
  */
 export function rankMembers(
 	context: RankingContext,

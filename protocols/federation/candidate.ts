@@ -1,4 +1,4 @@
-/** A node that asks to join: it repeats its request and verifies the chain that answers it. */
+/** A node that asks to join. It resends its request and verifies the chain that it receives in reply. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { CharterChain } from "./charter/chain.ts";
 import { type ChangeRequest, requestIdOf } from "./charter/changeRequest.ts";

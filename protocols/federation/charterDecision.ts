@@ -30,7 +30,7 @@ import { encodeWriteAhead, type FederationWriteAhead, versionOf } from "./writeA
 
 export interface CharterDecisionOptions {
 	readonly self: SigningKey;
-	/** The members of its newest version decide. */
+	/** The chain whose newest version lists the deciding members. */
 	readonly chain: CharterChain;
 	/** This member's write-ahead records for this and later versions. New ones are appended. */
 	readonly journal: FederationWriteAhead[];
@@ -38,7 +38,7 @@ export interface CharterDecisionOptions {
 	/** This machine's wall clock, Unix time in ms. */
 	readonly unixMs: () => number;
 	readonly isLinked: (peer: PeerId) => boolean;
-	/** Whether enough members are linked now to decide. */
+	/** Whether enough members are connected to reach a decision. */
 	readonly isQuorumLinked: () => boolean;
 	/** Returns a random sample of linked members, to which all statements are gossiped. */
 	readonly draw: () => readonly PeerId[];
@@ -54,7 +54,10 @@ export class CharterDecision {
 	readonly #proposals = new Map<string, Proposal>();
 	readonly #earlier: EarlierVotes;
 	#offer: Proposal | undefined;
-	/** Monotonic ms until which earlier votes are waited for; undefined before the first look at the clock. */
+	/**
+	 * The monotonic time in ms until which this member waits for earlier votes. Undefined before the first
+	 * tick.
+	 */
 	#exchangedAtMs: number | undefined;
 	#isExchanging: boolean;
 
@@ -98,7 +101,8 @@ export class CharterDecision {
 			lostBefore: [...state.own.values()].filter(({ skip }) => skip).length,
 			passesOnTo: options.draw,
 		});
-		// Votes of one phase can be open only where the newest version was certified so, or never decided before.
+		// Single-phase votes can be pending only if the newest version was certified that way, or nothing has
+		// been decided before.
 		this.#isExchanging =
 			state.own.size === 0 && (isVoted(chain.links.at(-1) as ChainLink) || this.#earlier.all.length > 0);
 	}
@@ -109,7 +113,7 @@ export class CharterDecision {
 		return this.#proposals.size > 0 || this.#decision.notarized !== undefined || this.#earlier.all.length > 0;
 	}
 
-	/** Whether this member would have to propose now. */
+	/** Whether it is this member's turn to propose. */
 	get leads(): boolean {
 		return this.#decision.leads && this.#decision.isFree && !this.#decision.hasVoted && !this.#isExchanging;
 	}
@@ -127,7 +131,7 @@ export class CharterDecision {
 		return [...this.#decision.state.own.values()].some(({ final }) => final !== undefined);
 	}
 
-	/** Earlier votes, for members that may not know them; none once the decision has begun in the new way. */
+	/** The earlier votes, for members that may not have them. Empty once consensus has notarized a value. */
 	get earlierVotes(): readonly EarlierVote[] {
 		return this.#decision.notarized === undefined ? this.#earlier.all : [];
 	}
@@ -148,7 +152,7 @@ export class CharterDecision {
 		this.reconsider(out);
 	}
 
-	/** Something that a proposal's judgement rests on may have changed. */
+	/** Reevaluates proposals after something that their validity depends on may have changed. */
 	reconsider(out: Out): void {
 		this.#decision.reconsider(this.#sink(out));
 	}
@@ -162,11 +166,13 @@ export class CharterDecision {
 		this.#decision.receive(this.#options.self.peer, message, this.#sink(out));
 	}
 
-	/** @throws AlthingError `federation.invalid_proposal`, after the message's statements were taken */
+	/**
+	 * @throws AlthingError `federation.invalid_proposal`, after the message's statements have been processed
+	 */
 	receive(out: Out, from: PeerId, message: DecisionMessage, proposal: Proposal | undefined): void {
 		const fresh = message.statements.filter((signed) => !this.#hasHeard(signed));
 		this.#decision.receive(from, message, this.#sink(out));
-		// It may be long until these members are met again, and this one may restart before.
+		// Persist the statements, because this member may restart before it next meets their authors.
 		if (this.#decision.certificate === undefined && !this.#options.isQuorumLinked())
 			for (const signed of fresh)
 				if (this.#hasHeard(signed)) this.#write(out, { kind: "heard", version: this.version, signed });
@@ -185,7 +191,7 @@ export class CharterDecision {
 		this.reconsider(out);
 	}
 
-	/** Values that matter now and whose charter is not known here. */
+	/** The currently relevant values whose charter this member does not have. */
 	get missing(): Uint8Array[] {
 		const { value, notarized, proposed } = this.#decision;
 		return [value, notarized, ...proposed].filter(
@@ -208,7 +214,7 @@ export class CharterDecision {
 		if (this.isOpen) this.#decision.repeat(this.#sink(out), [peer]);
 	}
 
-	/** Lets time pass; to be called every DECISION_TICK_MS while there is something to decide. */
+	/** Advances time. Call this every DECISION_TICK_MS while there is something to decide. */
 	tick(out: Out, nowMs: number): void {
 		const { isLinked, isQuorumLinked, unixMs } = this.#options;
 		this.#exchangedAtMs ??= nowMs + EXCHANGE_MS;

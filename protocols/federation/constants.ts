@@ -2,31 +2,34 @@
 
 import { MAX_MEMBERS } from "./charter/rules.ts";
 
-/** Largest message; a chain is sent in pieces below it. */
+/** The maximum message size. A chain is sent in smaller pieces. */
 export const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** Bytes of chain links put into one message, unless a single link is larger. */
 export const CHAIN_PIECE_BYTES = 512 * 1024;
 /** Links in one message. */
 export const MAX_CHAIN_LINKS = 256;
-/** Requests to join that are kept open, shared equally among the members that may invite. */
+/** The number of join requests kept open, divided equally among the members that may invite. */
 export const JOIN_SLOTS = 512;
-/** Share of each member in a large federation. */
+/** The number of join slots of each member in a large federation. */
 export const MIN_JOIN_SLOTS = 16;
-/** Open requests by one ticket; a candidate may try again with corrected data. */
+/** The maximum number of open requests per ticket. A candidate may retry with corrected data. */
 export const MAX_JOINS_PER_TICKET = 4;
 /**
  * The maximum number of open expulsions and rule changes per member. A new one replaces the member's oldest.
  */
 export const MAX_MOTIONS = 8;
-/** Most that can be open when every member of the largest federation fills its places; a status names all. */
+/**
+ * The number of open requests when every member of the largest federation fills all its slots. A status
+ * message lists all of them.
+ */
 export const MAX_OPEN_REQUESTS = (MIN_JOIN_SLOTS + MAX_MOTIONS + 1) * MAX_MEMBERS;
 /** The hourly limit on a member's new requests, and separately on those from its invitations. */
 export const HOURLY_REQUESTS = 256;
-/** Members asked for news in one gossip period. */
+/** The number of members polled in one gossip period. */
 export const GOSSIP_FANOUT = 3;
 /** Period of gossip between members. */
 export const GOSSIP_MS = 5_000;
-/** Period of a candidate's repeated request: it hears of its admission only when it asks. */
+/** The interval at which a candidate resends its request. It learns of its admission only by asking. */
 export const CANDIDATE_RETRY_MS = 1_000;
 /** Approved requests are batched into one version until none has arrived for this long. */
 export const GATHER_QUIET_MS = 300;
@@ -42,13 +45,16 @@ export const CHARTER_PATIENCE_MS = 30_000;
 export const AWAY_LEADER_MS = 5_000;
 /** The wall-clock timeout, for members that are not online together. */
 export const ABSENCE_MS = 12 * 3_600_000;
-/** How often an open decision looks at the clock. */
+/** The tick interval of a pending decision. */
 export const DECISION_TICK_MS = 500;
-/** How long a leader waits for the decision on the value before it, which is usually on its way. */
+/** How long a leader waits for the decision on the preceding value, which is usually on its way. */
 export const PAUSE_MS = 2_000;
 /** How long members exchange legacy votes before running consensus. */
 export const EXCHANGE_MS = 10_000;
 /** The number of iterations in which only the value with the most legacy votes is acceptable. */
 export const EARLIER_VOTES_ITERATIONS = 3;
-/** How far in the future a version may be dated, in the first iteration; four times as far in each further one. */
+/**
+ * How far in the future a version may be dated in the first iteration. The tolerance quadruples with each
+ * further iteration.
+ */
 export const CLOCK_TOLERANCE_MS = 10 * 60_000;

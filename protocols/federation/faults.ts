@@ -11,7 +11,8 @@ export function blame(peer: PeerId, code: string, what: string): Fault {
 
 /** Returns a fault for each member that signed both sides of a fork. */
 export function forkFaults({ version, links, suspects }: ForkProof): Fault[] {
-	// An honest member may finalize another value in a later iteration, when more than f corrupt ones say it may.
+	// An honest member may finalize a different value in a later iteration if more than f corrupt members
+	// mislead it.
 	const proof = iterationOf(links[0]) === iterationOf(links[1]);
 	return suspects.map((peer) => ({
 		peer,
@@ -27,7 +28,7 @@ function iterationOf({ certificate }: ChainLink): number | undefined {
 	return "votes" in certificate ? certificate.slot.attempt : certificate.statement.iteration;
 }
 
-/** The sentence of whatever was thrown. */
+/** Returns the message of a thrown value. */
 export function messageOf(error: unknown): string {
 	return error instanceof Error ? error.message : String(error);
 }

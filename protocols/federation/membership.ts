@@ -39,7 +39,7 @@ export interface MembershipInit {
 	/** Every record this machine ever asked to persist, in order. */
 	readonly promises: readonly Uint8Array[];
 	readonly random: RandomBytes;
-	/** This machine's wall clock, Unix time in ms; it may be wrong, and jump. */
+	/** This machine's wall clock, as Unix time in ms. It may be wrong or jump. */
 	readonly unixMs: () => number;
 }
 
@@ -102,7 +102,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		});
 	}
 
-	/** A link to a peer is up, so that it can be talked to, or gone. */
+	/** Reports that the link to a peer is up or down. */
 	linked(peer: PeerId, isUp: boolean, nowMs: number): Step {
 		return this.#step(nowMs, (out) => {
 			if (isUp) this.#linked.add(peer);
@@ -173,13 +173,13 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		});
 	}
 
-	/** This machine asks for no work. */
+	/** This state machine never requests work. */
 	completed(): Step {
 		return {};
 	}
 
 	/**
-	 * Asks the ticket's federation for admission, again and again until it answers.
+	 * Requests admission to the ticket's federation, and retries until it answers.
 	 * @throws AlthingError `federation.already_member` | `federation.ticket_expired` | `federation.bad_ticket`
 	 */
 	requestJoin(ticket: Ticket, declaration: Declaration, nowMs: number): Step {
@@ -216,7 +216,10 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		return this.#judge(requestId, true, nowMs);
 	}
 
-	/** Speaks against a waiting request; it stays open for the others. @throws as {@link approve} */
+	/**
+	 * Rejects a pending request. It stays open for the other members.
+	 * @throws the errors of {@link approve}
+	 */
 	reject(requestId: string, nowMs: number): Step {
 		return this.#judge(requestId, false, nowMs);
 	}
@@ -250,7 +253,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	}
 
 	/**
-	 * Makes a ticket for one organization. Nothing is sent: the text goes to it by other means.
+	 * Issues a ticket for one organization. Nothing is sent: the text must be delivered out of band.
 	 * @throws AlthingError `federation.not_member` | `federation.bad_ticket`
 	 */
 	invite(
@@ -326,7 +329,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		else decision.propose(out, next);
 	}
 
-	/** Patience runs while there is something to decide. */
+	/** Runs the leader timeout while there is something to decide. */
 	#keepTime(out: Out, chain: CharterChain, decision: CharterDecision): void {
 		if (!decision.isOpen && !this.#approvals.isRipe(chain)) {
 			decision.sleep();
@@ -337,7 +340,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		this.#isTicking = true;
 	}
 
-	/** Makes the longer chain this node's own. */
+	/** Adopts a longer chain. */
 	#adopt(out: Out, chain: CharterChain): void {
 		const before = this.#chain;
 		this.#open(out, chain);
@@ -352,7 +355,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		out.output({ kind: "left", version: chain.head.version, expelledFor });
 	}
 
-	/** Begins deciding the version after the chain's head, with whatever was written down about it. */
+	/** Starts consensus on the version after the chain's head, restoring any persisted records for it. */
 	#open(out: Out, chain: CharterChain): void {
 		this.#chain = chain;
 		this.#candidate = undefined;
@@ -385,7 +388,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		if (request.federationId !== chain.federationId) return;
 		if (!chain.usedRequests.has(requestIdOf(request)))
 			this.#approvals.receive(out, chain, from, request, nowMs);
-		// A candidate that keeps asking after it was admitted has not heard of it.
+		// A candidate that keeps asking after its admission has not learned of it.
 		else if (from === request.author) this.#sendChain(out, chain, from, 1, chain.head.version);
 	}
 
@@ -460,7 +463,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		if (links.length > 1) out.send(from, { kind: "chain_request", fromVersion: longer.head.version + 1 });
 	}
 
-	/** A peer outside the charter may ask to join, and a former member may learn how it left; no more. */
+	/** A peer outside the charter may only ask to join or, if it is a former member, learn how it left. */
 	#receiveFromOutside(
 		out: Out,
 		chain: CharterChain,
@@ -469,7 +472,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		nowMs: number,
 	): void {
 		if (this.#decision === undefined) {
-			// This node was removed itself and may be the one that is behind.
+			// This node has been removed, and may itself be the one that is behind.
 			if (message.kind === "chain") this.#onChain(out, chain, from, message.links);
 			return;
 		}
@@ -534,7 +537,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		if (links.length > 0) out.send(to, { kind: "chain", links });
 	}
 
-	/** A few of the other members that are linked now, others each time. */
+	/** Picks a few of the other connected members, different ones each time. */
 	#draw(chain: CharterChain): PeerId[] {
 		return chain.electorate.members
 			.filter((peer) => peer !== this.#self.peer && this.#linked.has(peer))

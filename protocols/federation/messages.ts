@@ -14,7 +14,7 @@ import { proposalSchema } from "./version/proposal.ts";
 const version = z.int().min(1);
 
 export const federationMessageSchema = z.discriminatedUnion("kind", [
-	/** A change asked for; from its author or forwarded by a member. */
+	/** A change request, sent by its author or forwarded by a member. */
 	z.strictObject({ kind: z.literal("request"), request: changeRequestSchema }),
 	/** A member's verdict on a request, which any member may forward. */
 	z.strictObject({ kind: z.literal("verdict"), verdict: verdictSchema }),
@@ -47,10 +47,10 @@ export const federationMessageSchema = z.discriminatedUnion("kind", [
 		requests: z
 			.array(z.strictObject({ id: hashBytes, approvals: bytesUpTo(MAX_MEMBERS / 8) }))
 			.max(MAX_OPEN_REQUESTS),
-		/** Whether the receiver, should it lack something, may ask back with its own status. */
+		/** Whether the receiver may reply with its own status if it is missing something. */
 		asks: z.boolean(),
 	}),
-	/** Asks for the chain's links from a version on. */
+	/** Requests the chain's links, starting at a version. */
 	z.strictObject({ kind: z.literal("chain_request"), fromVersion: z.int().min(1) }),
 	/** Consecutive links of the chain. */
 	z.strictObject({ kind: z.literal("chain"), links: z.array(chainLinkSchema).min(1).max(MAX_CHAIN_LINKS) }),
@@ -63,7 +63,7 @@ export function encodeFederationMessage(message: FederationMessage): Uint8Array 
 	return encodeCanonical(message as never);
 }
 
-/** @throws AlthingError `federation.malformed` when the bytes are no message of this protocol. */
+/** @throws AlthingError `federation.malformed` if the bytes are not a message of this protocol */
 export function decodeFederationMessage(encoded: Uint8Array): FederationMessage {
 	return decodeMessageOf("federation", federationMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }

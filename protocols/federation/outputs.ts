@@ -12,18 +12,18 @@ export interface PendingRequest {
 	/** Current members that approved. */
 	readonly approvals: readonly PeerId[];
 	readonly rejections: readonly PeerId[];
-	/** Approvals that let it be proposed; 0 for leaving. */
+	/** The number of approvals required before the request can be proposed. 0 for leaving. */
 	readonly approvalsNeeded: number;
 }
 
 export type FederationOutput =
-	/** The chain grew (or was received whole by a new member): keep it. */
+	/** The chain grew, or a new member received it in full. The driver must store it. */
 	| { readonly kind: "charter"; readonly chain: CharterChain }
 	/** The set of waiting requests or of verdicts on them changed. */
 	| { readonly kind: "pending"; readonly requests: readonly PendingRequest[] }
 	/** This node's request to join was granted. */
 	| { readonly kind: "joined"; readonly version: number }
-	/** A member says the request to join cannot be taken. A hint: others may see it differently. */
+	/** A member refused the join request. This is only a hint, because other members may disagree. */
 	| { readonly kind: "refused"; readonly by: PeerId; readonly code: string; readonly reason: string }
 	/** This node has ceased to be a member. */
 	| { readonly kind: "left"; readonly version: number; readonly expelledFor?: string | undefined }

@@ -25,7 +25,7 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("iteration"), version, iteration: z.int().min(0), sinceMs: z.int() }),
 	/** A received request, kept so that it survives a restart of all members. */
 	z.strictObject({ kind: z.literal("request"), request: changeRequestSchema }),
-	/** This organization's opinion; another's, while no quorum was linked. */
+	/** This organization's verdict, or another member's that arrived while no quorum was connected. */
 	z.strictObject({ kind: z.literal("verdict"), verdict: verdictSchema }),
 	/** This node's own request to join, repeated until it is a member. */
 	z.strictObject({ kind: z.literal("joining"), request: changeRequestSchema }),

@@ -27,9 +27,9 @@ export interface GossipJobOptions {
 export type GossipTask =
 	/** Train locally from this node's state, producing the model that is released to the neighbors. */
 	| { readonly kind: "train"; readonly round: number; readonly state: Uint8Array }
-	/** Charge the budget for releasing it, durably; an error keeps the model here. */
+	/** Durably charges the budget for releasing the model. After an error, the model is not sent. */
 	| { readonly kind: "charge"; readonly round: number }
-	/** The weighted average of this node's model and those received. */
+	/** Computes the weighted average of this node's model and the received ones. */
 	| {
 			readonly kind: "mix";
 			readonly round: number;
@@ -67,7 +67,7 @@ export type GossipTaskResult =
 export type GossipOutput =
 	/** This round's model is persisted and sent, so its privacy budget is spent. */
 	| { readonly kind: "released"; readonly round: number }
-	/** An exchange is over; the state after it is this node's model. */
+	/** An exchange has finished. The resulting state is this node's model. */
 	| {
 			readonly kind: "round";
 			readonly round: number;

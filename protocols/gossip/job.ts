@@ -41,7 +41,7 @@ export class GossipJob
 	#round: number;
 	#state: Uint8Array;
 	#phase: Phase = "training";
-	/** Trained, not released yet. */
+	/** The model that has been trained but not released yet. */
 	#trained: Uint8Array | undefined;
 	/** This round's released model, if any. */
 	#released: Released | undefined;
@@ -50,7 +50,7 @@ export class GossipJob
 	#metrics: Readonly<Record<string, number>> = {};
 	/** The neighbors whose models are being averaged. Late arrivals are excluded. */
 	#mixing: readonly PeerId[] = [];
-	/** The exchange's time is over. */
+	/** Whether the exchange has timed out. */
 	#overdue = false;
 	#isolated = false;
 	/**
@@ -283,8 +283,8 @@ export class GossipJob
 	}
 
 	/**
-	 * Gives up a round that is not paid for yet, and averages the models that have arrived. From the charge on, a round
-	 * is always finished.
+	 * Abandons a round that has not been charged yet, and averages the models that have arrived. A round is
+	 * always finished once it has been charged.
 	 */
 	#abandonTraining(out: Collector): void {
 		this.#abandoned = true;

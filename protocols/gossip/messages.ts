@@ -11,9 +11,9 @@ const round = z.int().min(0).max(1_000_000);
 export const gossipMessageSchema = z.discriminatedUnion("kind", [
 	/** A round's released model, which travels as the blob. */
 	z.strictObject({ kind: z.literal("model"), round, hash: hashBytes, signature: signatureBytes }),
-	/** The round the sender is in; its number of rounds when it is done. */
+	/** The sender's current round. It equals the number of rounds when the sender is done. */
 	z.strictObject({ kind: z.literal("position"), round }),
-	/** Asks for the model of a round that has not come; answered with it, or with the position. */
+	/** Requests a round's model that has not arrived. The reply is the model or the sender's position. */
 	z.strictObject({ kind: z.literal("want"), round }),
 ]);
 
@@ -25,7 +25,7 @@ export function encodeGossipMessage(message: GossipMessage): Uint8Array {
 	return encodeCanonical(message as never);
 }
 
-/** @throws AlthingError `gossip.malformed` when the bytes are no message of this protocol. */
+/** @throws AlthingError `gossip.malformed` if the bytes are not a message of this protocol */
 export function decodeGossipMessage(encoded: Uint8Array): GossipMessage {
 	return decodeMessageOf("gossip", gossipMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }

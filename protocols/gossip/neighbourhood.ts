@@ -16,7 +16,7 @@ interface Neighbour {
 	readonly peer: PeerId;
 	readonly weight: number;
 	linked: boolean;
-	/** The furthest round it was heard in. */
+	/** The latest round that the neighbor is known to have reached. */
 	round: number;
 	/** The neighbor's models by round, from the current round to WINDOW rounds ahead. */
 	readonly models: Map<number, { readonly message: ModelMessage; readonly model: Uint8Array }>;

@@ -35,7 +35,7 @@ export function decodeWriteAhead(record: Uint8Array): GossipWriteAhead {
 /** A node's recovered position: its round and the hashes of its state and released model. */
 export interface Standing {
 	readonly round: number;
-	/** Absent at the very start. */
+	/** The hash of the state. Absent at the very start. */
 	readonly state?: Uint8Array;
 	readonly model?: Uint8Array;
 }

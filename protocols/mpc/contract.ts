@@ -103,7 +103,10 @@ export type MpcOutput =
 	  }
 	/** This party learned a stage's outputs. */
 	| { readonly kind: "opened"; readonly stage: number; readonly result: Uint8Array }
-	/** A party restarted, so the attempt is given up. @property isAfterInputs this party had shared its inputs in it */
+	/**
+	 * A party restarted, so the attempt is abandoned.
+	 * @property isAfterInputs whether this party had already shared its inputs in the attempt
+	 */
 	| {
 			readonly kind: "again";
 			readonly stage: number;

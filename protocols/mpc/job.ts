@@ -277,7 +277,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		// The peer has not stored this party's attempt. Unless it is about to, that attempt cannot complete.
 		else if (known === undefined && this.#stored !== undefined && !this.#hasStored(from, this.#stored)) {
 			const mayStillStore = session !== undefined && equalBytes(session, this.#stored.session);
-			// Only a party that has restarted itself lacks a nonce here, and it cannot know who else has.
+			// A nonce is missing here only if this party has restarted, and then it cannot know which others have.
 			if (!mayStillStore) this.#beginAgain(out, this.#options.self);
 		}
 		if (this.#isOver) return;
@@ -289,7 +289,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	#onWant(out: Collector, from: PeerId, { session, turn }: MessageOf<"want">): void {
 		const turns = [this.#turns, this.#lastTurns].find((one) => one?.isOf(session));
 		const stored = this.#computes || this.#triesAgain ? undefined : this.#stored;
-		// Its inputs were written down, but lost in a crash before they were sent.
+		// This party's inputs were persisted, but lost in a crash before they were sent.
 		if (turns === undefined && stored !== undefined && equalBytes(stored.session, session))
 			this.#beginAgain(out, this.#options.self);
 		// A party that is blocked by another one responds, so that it is not mistaken for the silent one.
@@ -297,7 +297,10 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		else turns.repeat(out, from, turn);
 	}
 
-	/** Gives up the current attempt, if there is one. @param because the party that restarted */
+	/**
+	 * Abandons the current attempt, if there is one.
+	 * @param because the party that restarted
+	 */
 	#beginAgain(out: Collector, because: PeerId): void {
 		if (this.#turns === undefined && (this.#stored === undefined || this.#triesAgain)) return;
 		this.#restarts.charge(out, because);
@@ -319,7 +322,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		return true;
 	}
 
-	/** A thread that was ended took its shares with it: this party begins again, and so do all. */
+	/** A terminated thread loses its shares, so this party restarts the stage, and all others follow. */
 	#onFailure(out: Collector, error: Error): void {
 		const isOwn = error instanceof AlthingError && /^workers\.|^mpc\.interrupted$/.test(error.code);
 		if (!isOwn || ++this.#ownFailures > MAX_OWN_FAILURES) {

@@ -39,7 +39,7 @@ export const mpcMessageSchema = z.discriminatedUnion("kind", [
 	 * The sender has computed and verified the stage, and stored its shares. `common` hashes the public state.
 	 */
 	z.strictObject({ kind: z.literal("stored"), stage, session, common: hashBytes, asks }),
-	/** Shares of the outputs of a stage that all have stored. */
+	/** Shares of the outputs of a stage that all parties have stored. */
 	z.strictObject({ kind: z.literal("outputs"), stage, content }),
 	z.strictObject({ kind: z.literal("want_outputs"), stage }),
 	/** The sender has stopped computing. Outputs that were already opened remain valid. */

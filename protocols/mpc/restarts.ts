@@ -1,9 +1,10 @@
 /**
- * Counts the attempts at one stage that each party has cost by restarting.
+ * Counts, for each party, the attempts at one stage that were lost to its restarts.
  *
- * Every attempt gives a cheater new coins for the statistical checks and a new view of the messages, so the number of
- * attempts is bounded. A party is charged only for a change of its own nonce, which no other party can bring about.
- * The limits are per party: a cheater cannot use up an allowance that the next honest crash would then exceed.
+ * Every attempt gives a cheater fresh randomness for the statistical checks and a new view of the messages,
+ * so the number of attempts is bounded. A party is charged only when its own nonce changes, which no other
+ * party can cause. The limits are per party, so a cheater cannot use up an allowance that the next honest
+ * crash would then exceed.
  */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Collector } from "./contract.ts";
@@ -11,7 +12,7 @@ import { type Restart, restarts, type Standing, shares } from "./writeAhead.ts";
 
 /** Restarts that one party may cause in a stage after this party has sent anything that depends on its inputs. */
 export const MAX_RESTARTS_AFTER_INPUTS = 3;
-/** Restarts that one party may cause in a stage in all. */
+/** The total number of restarts that one party may cause in a stage. */
 export const MAX_RESTARTS = 16;
 
 export class RestartCount {
@@ -26,7 +27,7 @@ export class RestartCount {
 		this.#hasShared = standing?.hasShared ?? false;
 	}
 
-	/** Whether inputs have left in the current attempt. */
+	/** Whether this party has sent its inputs in the current attempt. */
 	get hasShared(): boolean {
 		return this.#hasShared;
 	}
@@ -49,7 +50,7 @@ export class RestartCount {
 		out.output({ kind: "again", stage: this.#stage, because: by, isAfterInputs: restart.isAfterInputs });
 	}
 
-	/** The party that has exceeded a limit, if any, and a sentence that says so. */
+	/** The party that has exceeded a limit, if any, with an explanation. */
 	get exceeded(): { readonly peer: PeerId; readonly reason: string } | undefined {
 		// The count ends with the restart that exceeds a limit.
 		const peer = this.#restarts.at(-1)?.by;

@@ -14,7 +14,7 @@ const stage = z.int().min(0);
 const writeAheadSchema = z.discriminatedUnion("kind", [
 	/** The current attempt sends messages that depend on this party's inputs. */
 	z.strictObject({ kind: z.literal("shared"), stage }),
-	/** The current attempt was given up because a party restarted. */
+	/** The current attempt was abandoned because a party restarted. */
 	z.strictObject({ kind: z.literal("restarted"), stage, by: z.string(), isAfterInputs: z.boolean() }),
 	/** The shares of an attempt. Only the last one of a stage is valid. */
 	z.strictObject({
@@ -35,7 +35,7 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 type MpcWriteAhead = z.infer<typeof writeAheadSchema>;
 export type StoredStage = Omit<Extract<MpcWriteAhead, { kind: "stored" }>, "kind">;
 
-/** An attempt that was given up, and the party whose restart ended it. */
+/** An abandoned attempt, and the party whose restart ended it. */
 export interface Restart {
 	readonly by: PeerId;
 	readonly isAfterInputs: boolean;
@@ -83,9 +83,9 @@ export interface Standing {
 	readonly stored: StoredStage | undefined;
 	/** All stored attempts at the current stage, in order. */
 	readonly attempts: readonly StoredStage[];
-	/** The attempts at that stage that were given up, in order. */
+	/** The abandoned attempts at that stage, in order. */
 	readonly restarts: readonly Restart[];
-	/** Whether inputs have left in an attempt at that stage that has not been given up. */
+	/** Whether inputs have been sent in an attempt at that stage that has not been abandoned. */
 	readonly hasShared: boolean;
 	/** The hash of each stage's opened result. */
 	readonly opened: ReadonlyMap<number, Uint8Array>;

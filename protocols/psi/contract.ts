@@ -21,7 +21,7 @@ export interface PsiOptions {
 	 * secret.
 	 */
 	readonly commits?: boolean;
-	/** The other party is answered in one exchange only, as it always is with `countsOnly`. */
+	/** Whether the other party is answered in only one exchange. This is always the case with `countsOnly`. */
 	readonly answersOnce?: boolean;
 	/** The maximum length of the other party's list. */
 	readonly maximumKeys: number;
@@ -50,7 +50,7 @@ export interface ExchangeSecrets {
 
 /** A party's commitment to its list and its secret, made before it sees any keys. */
 export interface Commitment {
-	/** The group's generator, times the secret. */
+	/** The group generator multiplied by the secret. */
 	readonly key: Uint8Array;
 	/** The Merkle root over the chunks of the blinded keys. */
 	readonly root: Uint8Array;
@@ -127,7 +127,7 @@ export type CommonResult =
 	 * @property attempt the ledger charge that paid for its noise
 	 */
 	| { readonly kind: "hashed"; readonly keys: number; readonly attempt?: number | undefined }
-	/** The list is on this organization's disk. */
+	/** The list is stored on this organization's disk. */
 	| { readonly kind: "listed"; readonly learned: Learned };
 
 export type PsiTaskResult =

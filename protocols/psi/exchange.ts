@@ -22,13 +22,13 @@ export class Exchange {
 	readonly #maximumKeys: number;
 	/** The chunk count of the other party's list, known once a chunk arrives. */
 	#chunks: number | undefined;
-	/** Keys in its last chunk; unknown before that has come. */
+	/** The number of keys in the other party's last chunk. Unknown until that chunk arrives. */
 	#lastKeys: number | undefined;
 	#asked = 0;
-	/** Asked for, not here yet. */
+	/** Chunks that have been requested but have not arrived. */
 	readonly #awaited = new Set<number>();
 	#blinding = 0;
-	/** The other's keys, blinded again; and own ones that have come back. */
+	/** The other party's chunks that have been blinded again, and this party's chunks that have come back. */
 	readonly #others: Set<number>;
 	readonly #own: Set<number>;
 
@@ -114,7 +114,7 @@ export class Exchange {
 		this.#others.add(chunk);
 	}
 
-	/** Whether the other's keys are blinded: a chunk, or all. */
+	/** Whether one chunk, or all chunks, of the other party's keys have been blinded. */
 	hasOthers(chunk?: number): boolean {
 		return chunk === undefined ? this.#others.size === this.#chunks : this.#others.has(chunk);
 	}
@@ -149,7 +149,7 @@ export class Exchange {
 		this.#own.add(chunk);
 	}
 
-	/** Own chunks that have not come back, the next few of them. */
+	/** Returns the next few of this party's chunks that have not come back. */
 	missing(keys: number, from = 0): number[] {
 		const missing: number[] = [];
 		for (let chunk = from; chunk < chunksOf(keys) && missing.length < WINDOW; chunk++)

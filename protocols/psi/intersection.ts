@@ -14,7 +14,10 @@ type Collector = PairCollector<PsiTask>;
 
 export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 	#exchange: Exchange | undefined;
-	/** Own chunks that were asked for before they could be shown, and whether the commitment was. */
+	/**
+	 * This party's chunks that were requested before they could be sent, and whether the commitment was
+	 * requested too.
+	 */
 	readonly #early = new Set<number>();
 	#isCommitmentWanted = false;
 
@@ -77,7 +80,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 				break;
 			case "sorted":
 				exchange.isSorted = true;
-				// The others are asked for as these arrive.
+				// The remaining chunks are requested as these arrive.
 				for (let first = 0; first < Math.min(WINDOW, exchange.chunks); first++) this.#fetch(out, first);
 				break;
 			case "fetched":
@@ -208,7 +211,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 			this.work(out, `fetch/${chunk}`, { kind: "fetch", chunk });
 	}
 
-	/** Gives the other organization its keys back, if it is to learn the result. */
+	/** Returns the other organization's keys to it, if it is to learn the result. */
 	#return(
 		out: Collector,
 		chunk: number,

@@ -7,7 +7,7 @@ import { bytes, bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
 export const CHUNK_KEYS = 4096;
 /** A chunk of bins (crypto/psi/transfer) is the largest. */
 const MAX_CONTENT_BYTES = 983_040;
-/** A path in the tree of a million chunks, or a proof of one secret. */
+/** Large enough for a Merkle path over a million chunks, or a proof of one secret. */
 const MAX_PROOF_BYTES = 20 * 32;
 const MAX_MESSAGE_BYTES = MAX_CONTENT_BYTES + 2048;
 
@@ -57,7 +57,7 @@ export function encodePsiMessage(message: PsiMessage): Uint8Array {
 	return encodeCanonical(message as never);
 }
 
-/** @throws AlthingError `psi.malformed` when the bytes are no message of this protocol */
+/** @throws AlthingError `psi.malformed` if the bytes are not a message of this protocol */
 export function decodePsiMessage(encoded: Uint8Array): PsiMessage {
 	return decodeMessageOf("psi", psiMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }

@@ -24,7 +24,7 @@ import { encodeWriteAhead, type Learned, standingIn } from "./writeAhead.ts";
 
 /** The interval between repeated requests for missing data. */
 const TICK_MS = 1000;
-/** Tasks that this node may lose, say for memory, before it gives up. */
+/** The number of tasks that may fail locally, for example for lack of memory, before this node gives up. */
 const MAX_OWN_FAILURES = 3;
 
 /** @typeParam Task - the tasks that the host runs on the records */
@@ -36,9 +36,15 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	protected keys: number | undefined;
 	protected nonce: Uint8Array;
 	#answered: number;
-	/** A second count would come with new noise, or reveal the difference between two lists exactly. */
+	/**
+	 * Limits the answers, because a second count would have fresh noise or reveal the exact difference between
+	 * two lists.
+	 */
 	readonly #maximumAnswers: number;
-	/** This node restarted without the exchange of its last answer, so the next exchange is not the other's doing. */
+	/**
+	 * Whether this node lost the exchange of its last answer in a restart. If so, the other party is not the
+	 * cause of the next exchange.
+	 */
 	#hasLostExchange: boolean;
 	/** The last exchange answered before a crash. Resuming it does not count as a new answer. */
 	readonly #answeredExchange: Uint8Array | undefined;
@@ -48,7 +54,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	#learned: Learned | undefined;
 	#isComplete: boolean;
 	#other: { readonly nonce: Uint8Array; readonly needs: boolean } | undefined;
-	/** The exchange that both are in. */
+	/** The exchange that both parties are in. */
 	#exchange: { readonly id: Uint8Array; isAnswered: boolean } | undefined;
 	/** The exchange that a crash interrupted. It is cleared once any exchange begins. */
 	#interrupted: InterruptedExchange | undefined;
@@ -229,7 +235,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		return (this.#exchange as { id: Uint8Array }).id;
 	}
 
-	/** The other organization was answered in this exchange. */
+	/** Whether the other organization has been answered in this exchange. */
 	protected get isAnswered(): boolean {
 		return this.#exchange?.isAnswered === true;
 	}
@@ -296,8 +302,8 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		if (this.#isComplete) return;
 		let id = this.#exchangeWith(nonce);
 		if (this.#exchange !== undefined && equalBytes(this.#exchange.id, id)) return;
-		// An earlier nonce names an exchange whose secret is gone. Under a new secret, chunks that the other party has
-		// kept would match nothing, so both move to an exchange that neither has been in.
+		// An earlier nonce identifies an exchange whose secret is gone. Under a new secret, the chunks that the
+		// other party has kept would match nothing, so both parties move to a new exchange.
 		if (this.#entered.has(toHex(id))) {
 			this.nonce = random(16);
 			this.#sayReady(out, true);
@@ -309,7 +315,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		if (interrupted !== undefined) this.#entered.add(toHex(interrupted.id));
 		const goesOn = interrupted !== undefined && equalBytes(interrupted.id, id);
 		const isAnswered = goesOn && equalBytes(this.#answeredExchange ?? new Uint8Array(), id);
-		// Before any work, so that no noise is drawn and charged for an answer that cannot be given.
+		// Check this before any work, so that no noise is drawn and charged for an answer that cannot be given.
 		if (this.otherNeeds && !isAnswered && this.#answered >= this.#maximumAnswers) {
 			this.#refuseAnswer(out);
 			return;
@@ -333,7 +339,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		return hashFields("althing/psi-exchange/1", planHash, ...nonces);
 	}
 
-	/** Ends the job, naming the party whose restart would need one answer too many. */
+	/** Ends the job, naming the party whose restart would exceed the limit on answers. */
 	#refuseAnswer(out: PairCollector<Task>): void {
 		const restarted = this.#hasLostExchange ? this.options.self : this.peer;
 		const limit = this.#maximumAnswers === 1 ? "one answer" : `${this.#maximumAnswers} answers`;

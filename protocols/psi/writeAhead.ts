@@ -12,9 +12,12 @@ export const learnedSchema = z.strictObject({
 	matches: z.int(),
 	/** The number of local records in the intersection. Absent for a count or sum. */
 	records: z.int().min(0).optional(),
-	/** Records here whose key could not be read. */
+	/** The number of local records whose key could not be read. */
 	unreadable: z.int().min(0),
-	/** With passes: records here that share each of their match keys with another person's record. */
+	/**
+	 * With passes: the number of local records that share each of their match keys with another person's
+	 * record.
+	 */
 	ambiguous: z.int().min(0).optional(),
 });
 export type Learned = z.infer<typeof learnedSchema>;
@@ -44,7 +47,7 @@ export interface Standing {
 	readonly answered: number;
 	/** The exchange of the last answer. */
 	readonly exchange: Uint8Array | undefined;
-	/** Charge that paid for the last answer. */
+	/** The charge that paid for the last answer. */
 	readonly attempt: number | undefined;
 	/** For a count or sum, the chunk count of the last list that was answered. */
 	readonly chunks: number | undefined;
@@ -73,7 +76,10 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 	return { answered, exchange, attempt, chunks, learned, isComplete };
 }
 
-/** The charge that paid for an answer, from the journal record of one. @throws AlthingError `psi.bad_record` */
+/**
+ * Returns the charge that paid for an answer, given the answer's journal record.
+ * @throws AlthingError `psi.bad_record`
+ */
 export function paidAnswerIn(record: Uint8Array): number | undefined {
 	const promise = decodeWriteAhead(record);
 	return promise.kind === "answered" ? promise.attempt : undefined;

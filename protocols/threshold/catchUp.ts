@@ -22,7 +22,10 @@ export interface CatchUpOptions {
 	readonly verifiedDealings: (hash: Uint8Array) => readonly Dealing[] | undefined;
 }
 
-/** A certified epoch that this member refuses: more members broke the protocol than the charter assumes. */
+/**
+ * A certified epoch that this member rejects. It shows that more members violated the protocol than the
+ * charter assumes.
+ */
 export interface Conflict {
 	readonly epoch: number;
 	readonly reason: string;
@@ -76,7 +79,7 @@ export class CatchUp {
 		if (record.plan.charterVersion > chain().head.version) return;
 		const candidate = this.#candidates.get(toHex(hash)) ?? this.#admit(from, message, out);
 		if (candidate?.state !== "collecting") return;
-		// Earlier releases kept no dealings: the certificate and the public key are all there is to check.
+		// Earlier releases kept no dealings, so only the certificate and the public key can be checked.
 		const known = record.plan.format === undefined ? [] : verifiedDealings(hash);
 		if (known !== undefined) return this.#accept(candidate, known);
 		this.#collect(from, candidate, message.dealings, out);

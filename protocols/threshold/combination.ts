@@ -7,7 +7,7 @@ import { type EpochRecord, packCommitments, unpackCommitments, weightsOf } from 
 
 export interface KeyTask {
 	readonly federationId: string;
-	/** Sorted by dealer, with verified signatures. */
+	/** The dealings, sorted by dealer, with verified signatures. */
 	readonly dealings: readonly Dealing[];
 	/** The epoch that is reshared; undefined for a new key. */
 	readonly previous: Keyset | undefined;

@@ -23,11 +23,11 @@ export const dealingSchema = z.strictObject({
 	dealer: peerId,
 	plan: planSchema,
 	commitments: packedCommitmentsSchema,
-	/** Absent in the dealings of earlier releases, which stored proofs of guilt contain. */
+	/** Absent in dealings of earlier releases, which stored proofs of misbehavior may contain. */
 	possession: z
 		.strictObject({ signing: possessionProof, sealing: possessionProof, beacon: possessionProof })
 		.optional(),
-	/** Over {@link dealingHash}. */
+	/** The signature over {@link dealingHash}. */
 	signature: signatureBytes,
 });
 
@@ -48,7 +48,7 @@ export const dealtValuesSchema = z.strictObject({
 export type Dealing = z.infer<typeof dealingSchema>;
 export type DealtValues = z.infer<typeof dealtValuesSchema>;
 
-/** @param federationId binds it to one federation */
+/** @param federationId binds the hash to one federation */
 export function dealingHash(federationId: string, dealing: Omit<Dealing, "signature">): Uint8Array {
 	const { dealer, plan, commitments, possession } = dealing;
 	const proofs = possession === undefined ? [] : [possession];

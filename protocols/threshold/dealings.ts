@@ -190,7 +190,7 @@ export class Dealings {
 		);
 	}
 
-	/** A dealing that this member has. */
+	/** Returns a dealing that this member holds. */
 	of(dealer: PeerId): Pick<Held, "dealing" | "hash"> {
 		return this.#held.get(dealer) as Held;
 	}

@@ -49,7 +49,7 @@ export interface KnownEpoch {
 	readonly hash: Uint8Array;
 	readonly generation: number;
 	readonly keyset: Keyset;
-	/** When this node learned of it, Unix time. */
+	/** The Unix time at which this node learned of the epoch. */
 	readonly sinceMs: number;
 }
 

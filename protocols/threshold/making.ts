@@ -37,10 +37,10 @@ export interface MakingOptions extends Omit<DealingsOptions, "holders"> {
 
 interface Proposal {
 	readonly record: EpochRecord;
-	/** The member that sent it. */
+	/** The member that sent the proposal. */
 	readonly from: PeerId;
 	state: "unchecked" | "checking" | "verified" | "refused";
-	/** The dealings that it names, once this member has them all. */
+	/** The dealings that the proposal names, once this member has all of them. */
 	dealings?: readonly Dealing[] | undefined;
 }
 
@@ -66,7 +66,7 @@ export class Making {
 	readonly #proposals = new Map<string, Proposal>();
 	/** The proposals that are already in the journal. */
 	readonly #written = new Set<string>();
-	/** Whether this member knew before a restart that the epoch was asked for. */
+	/** Whether this member knew before a restart that the epoch had been requested. */
 	readonly #wasRequested: boolean;
 	/** The dealings that this member chose as leader, and the resulting proposal. */
 	#chosen:
@@ -126,7 +126,7 @@ export class Making {
 		return this.#decision.hasVoted || this.#decision.iteration > 0;
 	}
 
-	/** Whether a member is known to have asked for this epoch. */
+	/** Whether any member is known to have requested this epoch. */
 	get isRequested(): boolean {
 		return this.#wasRequested || this.dealings.requesters.size > 0;
 	}
@@ -311,7 +311,8 @@ export class Making {
 			if (flaw !== undefined) this.#refuse(proposal, flaw, out);
 			this.#recompute(out);
 		} else if (record.plan.format !== undefined && !isIt(notarized)) {
-			// An honest leader may have to repeat its proposal from before an upgrade, or carry a notarized one on.
+			// An honest leader may have to repeat its proposal from before an upgrade, or re-propose a notarized
+			// one.
 			this.#refuse(proposal, "the charter does not call for it", out);
 		}
 	}

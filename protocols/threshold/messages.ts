@@ -10,7 +10,7 @@ import { proofSchema } from "./proofs.ts";
 const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** The length of a hash prefix, which is enough to distinguish two dealings of one dealer. */
 export const HASH_PREFIX_BYTES = 8;
-/** Dealings in one message: at the largest threshold they take 400 kB. */
+/** The number of dealings per message. At the largest threshold, they occupy 400 kB. */
 export const DEALINGS_AT_ONCE = 16;
 
 const place = z.strictObject({ charterVersion: z.int().min(1), epoch: z.int().min(1) });
@@ -80,7 +80,7 @@ export const keyMessageSchema = z.discriminatedUnion("kind", [
 		sum: secretValuesSchema,
 		/** The commitments to the sender's own pieces, as sent to the other helpers. */
 		commitments: packedCommitmentsSchema,
-		/** Hash over all helpers' commitments, as the sender got them. */
+		/** A hash of all helpers' commitments, as the sender received them. */
 		heard: hashBytes,
 	}),
 	/** From a helper to the holder: the helpers whose pieces were missing or invalid. */

@@ -17,7 +17,7 @@ export const planSchema = z.strictObject({
 	epoch: z.int().min(1),
 	threshold: z.int().min(2).max(256),
 	generation: z.int().min(1),
-	/** Hash of the epoch before; null for the first. */
+	/** The hash of the previous epoch. Null for the first. */
 	previous: hashBytes.nullable(),
 	/** Whether the previous key is reshared. Otherwise, a new key is generated. */
 	passesOn: z.boolean(),

@@ -15,7 +15,7 @@ import {
 import { isSamePlan } from "./plan.ts";
 
 export const proofSchema = z.discriminatedUnion("kind", [
-	/** Two dealings of one dealer for one epoch. */
+	/** Two dealings by the same dealer for the same epoch. */
 	z.strictObject({ kind: z.literal("two_dealings"), dealings: z.tuple([dealingSchema, dealingSchema]) }),
 	/** An invalid dealing, or values that do not match it. */
 	z.strictObject({

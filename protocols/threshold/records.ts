@@ -27,7 +27,7 @@ export interface Convicted extends Conviction {
 
 /** The evidence from which a member verifies an epoch. */
 export interface Evidence {
-	/** The epoch before; undefined for the first. */
+	/** The previous epoch. Undefined for the first. */
 	readonly previous: CertifiedEpoch | undefined;
 	/** The dealings in record order. Empty for epochs of earlier releases. */
 	readonly dealings: readonly Dealing[];

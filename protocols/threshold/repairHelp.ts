@@ -23,7 +23,7 @@ const PIECES_MS = 4000;
  * milliseconds.
  */
 const HELP_AGAIN_MS = 2000;
-/** Repairs that a helper remembers at a time. */
+/** The maximum number of repairs that a helper tracks at a time. */
 const MAX_OPEN = 64;
 
 interface Help {

@@ -10,7 +10,7 @@ import type { KnownEpoch } from "./epoch.ts";
 import type { Out } from "./outputs.ts";
 import { encodeKeyWriteAhead, type KeyWriteAhead } from "./writeAhead.ts";
 
-/** How long an approval lasts: t organizations must give theirs within this time. */
+/** How long an approval lasts. The approvals of t organizations must fall within this time. */
 export const APPROVAL_MS = 86_400_000;
 
 /** How an epoch began at this member. */
@@ -18,7 +18,7 @@ export interface EpochStart {
 	readonly epoch: KnownEpoch;
 	/** The other holders that have not reported their shares. */
 	readonly awaited: readonly PeerId[];
-	/** This member got its share from the dealers, and knows of no request for the epoch. */
+	/** Whether this member got its share from the dealers and knows of no request for the epoch. */
 	readonly isRoutine: boolean;
 	/**
 	 * For a new holder, which does not know earlier epochs: the holders that any dealer withholds. At least one
@@ -58,7 +58,7 @@ export class RepairPermits {
 		return [...this.#withheld];
 	}
 
-	/** Begins an epoch; approvals for the one before end. */
+	/** Begins an epoch. Approvals for the previous epoch expire. */
 	begin({ epoch, awaited, isRoutine, inherited }: EpochStart, out: Sink): void {
 		const before = new Set(inherited ?? this.#withheld);
 		this.#epoch = epoch;
@@ -73,7 +73,7 @@ export class RepairPermits {
 		this.#save(out);
 	}
 
-	/** A holder has reported its share: another copy needs another approval. */
+	/** Records that a holder has reported its share. Another copy requires a new approval. */
 	delivered(holder: PeerId, out: Sink): void {
 		const removed = [this.#automatic, this.#withheld, this.#approved].map((from) => from.delete(holder));
 		if (removed.includes(true)) this.#save(out);

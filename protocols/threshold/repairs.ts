@@ -24,10 +24,10 @@ export interface RepairsOptions {
 	readonly unixMs: () => number;
 }
 
-/** A holder's request for its share that waits for approval at this member. */
+/** A holder's request for its share that is awaiting approval at this member. */
 export interface WaitingRepair {
 	readonly peer: PeerId;
-	/** Unix time in ms at which this member first heard of it, since its start. */
+	/** The Unix time in ms at which this member first heard of the request since it started. */
 	readonly sinceMs: number;
 }
 
@@ -59,7 +59,7 @@ export class Repairs {
 		return this.#permits.withheld;
 	}
 
-	/** Begins an epoch: the repairs of the one before end. */
+	/** Begins an epoch, and ends the repairs of the previous one. */
 	begin(start: EpochStart, out: Out): void {
 		this.#permits.begin(start, out);
 		this.#help.clear();
@@ -68,7 +68,7 @@ export class Repairs {
 		this.#own = undefined;
 	}
 
-	/** A holder of the latest epoch has reported whether it has its share. */
+	/** Handles a report of whether a holder of the latest epoch has its share. */
 	hear(holder: PeerId, hasShare: boolean, out: Out): void {
 		if (hasShare) {
 			this.#permits.delivered(holder, out);
@@ -78,7 +78,7 @@ export class Repairs {
 		}
 	}
 
-	/** @throws AlthingError `keys.no_repair` when no request of this holder waits */
+	/** @throws AlthingError `keys.no_repair` if this holder has no pending request */
 	approve(holder: PeerId, out: Out): void {
 		if (!this.#waiting.delete(holder))
 			throw new AlthingError(
@@ -132,12 +132,14 @@ export class Repairs {
 		return this.#own.tick(linked, out, nowMs);
 	}
 
-	/** Drops the repair of this member's own share: it is done, or the next tick begins it anew. */
+	/** Drops the repair of this member's own share. Unless it is complete, the next tick restarts it. */
 	endOwn(): void {
 		this.#own = undefined;
 	}
 
-	/** @returns whether a holder that asks for its share is helped; if not, its request waits */
+	/**
+	 * @returns whether this member helps a holder that requests its share; if not, the request stays pending
+	 */
 	#judge(holder: PeerId, out: Out): boolean {
 		const { records, unixMs } = this.#options;
 		if (this.#permits.allows(holder, unixMs())) return true;

@@ -35,7 +35,7 @@ export class ShareRepair {
 	readonly #epoch: KnownEpoch;
 	readonly #index: number;
 	readonly #random: RandomBytes;
-	/** Indices that an attempt failed with; they are asked again when there are too few others. */
+	/** The indices involved in a failed attempt. They are asked again only if there are too few others. */
 	#avoided = new Set<number>();
 	/** Holders that would help. */
 	readonly #permitting = new Set<PeerId>();
@@ -54,7 +54,7 @@ export class ShareRepair {
 		this.#random = random;
 	}
 
-	/** A holder has said whether it would help. */
+	/** Records whether a holder is willing to help. */
 	permit(helper: PeerId, isGranted: boolean): void {
 		if (isGranted) this.#permitting.add(helper);
 		else this.#permitting.delete(helper);

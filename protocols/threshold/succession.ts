@@ -52,9 +52,9 @@ export function flawOfStep(
 }
 
 /**
- * Whether a holder of one epoch may adopt a later one, however many lie between: the public keys are the same, or the
- * charter's history accounts for a new key.
- * @param previous the epoch before `next`, where it is known
+ * Whether a holder of one epoch may adopt a later one, regardless of how many epochs are between them. Either
+ * the public keys must be the same, or the charter's history must account for a new key.
+ * @param previous the epoch before `next`, if it is known
  */
 export function keepsKey(
 	chain: CharterChain,
@@ -69,7 +69,7 @@ export function keepsKey(
 		const isOrdered = ({ rules }: Charter) => rules.thresholdKey?.generation === next.generation;
 		return next.generation > own.generation && versions(chain, 1, until).some(isOrdered);
 	}
-	// Two versions of the charter may each decide on the successor of one epoch. The later version's counts.
+	// Two charter versions may each decide on a successor of the same epoch. The later version's decision wins.
 	const isRival = (epoch: KnownEpoch | undefined) =>
 		epoch !== undefined && haveSameParent(epoch.certified.record.plan, ownPlan);
 	if (!ownPlan.passesOn && (isRival(next) || isRival(previous))) return true;
@@ -80,7 +80,10 @@ export function keepsKey(
 	);
 }
 
-/** Whether the members of a version can have held a key: it or an earlier one had the minimum cohort. */
+/**
+ * Whether the members of a version could have held a key, which requires that it or an earlier version had
+ * the minimum cohort.
+ */
 export function mayHaveKey(chain: CharterChain, version: number): boolean {
 	return versions(chain, 1, version).some(({ members, rules }) => members.length >= rules.minimumCohort);
 }
@@ -135,7 +138,7 @@ function versions(chain: Versions, first: number, last: number): Charter[] {
 	return Array.from({ length: Math.max(0, last - first + 1) }, (_, i) => chain.at(first + i) as Charter);
 }
 
-/** The members of one version that a later one still has. */
+/** Returns the members of an earlier version that are still in a later one. */
 function remaining(earlier: Charter, later: Charter): PeerId[] {
 	const members = new Set(later.members.map(({ peer }) => peer));
 	return earlier.members.map(({ peer }) => peer).filter((peer) => members.has(peer));

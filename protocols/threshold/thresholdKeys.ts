@@ -64,7 +64,7 @@ const GRACE_MS = 10_000;
 const HOURLY_REFRESHES = 12;
 const HOUR_MS = 3_600_000;
 const GOSSIP_FANOUT = 3;
-/** How often a member asks the others whether they know a key, before it makes a new one. */
+/** How often a member asks the others whether they know a key, before it generates a new one. */
 const ASK_AGAIN_MS = 1000;
 
 export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult, KeyOutput> {
@@ -80,7 +80,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 	readonly #linked = new Set<PeerId>();
 	/** The last status of each member. */
 	readonly #statuses = new Map<PeerId, Pick<StatusMessage, "latest" | "hasShare">>();
-	/** A renewal is due, or another member has begun one. */
+	/** Whether a renewal is due, or another member has begun one. */
 	#joinsRenewal = false;
 	#askedMs = Number.NEGATIVE_INFINITY;
 	#changedMs = Number.NEGATIVE_INFINITY;
@@ -130,7 +130,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 	start(nowMs: number): Step {
 		return this.#step((out) => {
 			this.#changedMs = nowMs;
-			// A crash may have come between an epoch and this node's share of it.
+			// The node may have crashed after storing an epoch but before storing its share.
 			const { latest } = this.#records;
 			if (latest !== undefined && this.current?.share === undefined)
 				this.#takeShare(latest, this.#records.shareFromVotes(latest), out);
@@ -272,7 +272,8 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		const isAhead = latest !== null && isLater(latest, own?.keyset);
 		if (isAhead || asks) out.send(from, this.#status());
 		if (!isAhead && own !== undefined) {
-			// Also to a member with another epoch of the same number: two certificates prove a conflict.
+			// Also send it to a member that has a different epoch with the same number, because two certificates
+			// prove a conflict.
 			if (latest === null || !equalBytes(latest.hash, own.hash)) this.#catchUp.show(from, out, nowMs);
 			else if (own.keyset.holders.includes(from)) this.#repairs.hear(from, hasShare, out);
 		}
@@ -293,7 +294,8 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		if (expected === undefined || !isSamePlan(expected, plan)) return;
 		if (planned === undefined) {
 			const { federationId } = this.#chain;
-			// A renewal deals to every identity. So only the proof of a current share starts one, not an identity key.
+			// A renewal deals to every identity, so starting one requires proof of a current share. An identity key
+			// is not enough.
 			const isValid =
 				this.#mayRefresh() &&
 				from === dealing.dealer &&
@@ -420,13 +422,13 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		return false;
 	}
 
-	/** Adopts the epoch that this member helped to make, once it is decided and verified. */
+	/** Adopts the epoch that this member helped to create, once it is decided and verified. */
 	#conclude(out: Out): void {
 		const certified = this.#making?.outcome;
 		if (certified === undefined) return;
 		const { previous } = certified.record.plan;
 		const before = previous === null ? undefined : this.#records.epoch(previous)?.certified;
-		// The same checks as for any other epoch; the dealings are known to it as verified.
+		// Run the same checks as for any other epoch. The dealings are already known to be verified.
 		const message: EpochMessage = { kind: "epoch", certified, previous: before, dealings: [] };
 		this.#adopt(this.#catchUp.receive(this.#self.peer, message, out), out);
 	}
@@ -438,7 +440,8 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		const making = this.#making;
 		const isMade = making !== undefined && isSamePlan(record.plan, making.plan);
 		const share = isMade ? making.shareOf(record) : this.#records.shareFromVotes(epoch);
-		// A request travels with the requester's values: a member that lacks a dealer's may have missed one.
+		// A request is sent with the requester's values, so a member that lacks a dealer's values may have missed
+		// one.
 		const isRoutine =
 			isMade && share !== undefined && !making.isRequested && this.#records.request.sinceMs === undefined;
 		const isNewHolder = this.#records.latest?.keyset.holders.includes(this.#self.peer) !== true;

@@ -11,7 +11,7 @@ import { dealingSchema, secretValuesSchema } from "./dealing.ts";
 import { certifiedEpochSchema, epochRecordSchema, MAX_HOLDERS } from "./epoch.ts";
 import { proofSchema } from "./proofs.ts";
 
-/** An epoch with its dealings takes 6.5 MB at the largest threshold. */
+/** An epoch with its dealings occupies 6.5 MB at the largest threshold. */
 const MAX_WRITE_AHEAD_BYTES = 8 * 1024 * 1024;
 
 const holderIndex = z.int().min(1).max(MAX_HOLDERS);
@@ -39,7 +39,7 @@ const keyWriteAheadSchema = z.discriminatedUnion("kind", [
 		record: epochRecordSchema.optional(),
 		/** The dealings from which this member recomputed the record. */
 		dealings: dealings.optional(),
-		/** A member had asked for this epoch. */
+		/** Whether a member had requested this epoch. */
 		isRequested: z.boolean().optional(),
 	}),
 	/** An epoch that was decided, and when this node learned of it, Unix time in ms. */
@@ -47,7 +47,7 @@ const keyWriteAheadSchema = z.discriminatedUnion("kind", [
 		kind: z.literal("epoch"),
 		certified: certifiedEpochSchema,
 		sinceMs: z.int(),
-		/** The evidence that members which catch up need; earlier releases kept none. */
+		/** The evidence that members need to catch up. Earlier releases kept none. */
 		previous: certifiedEpochSchema.optional(),
 		dealings: dealings.optional(),
 	}),

@@ -137,7 +137,10 @@ export interface Voided {
 	readonly offenders?: readonly PeerId[] | undefined;
 	/** The leader when the round was given up, who is first in line for the next. */
 	readonly coordinator?: PeerId | undefined;
-	/** The round's beacon and the key that gave it. Without them the beacon is a hash of the previous result. */
+	/**
+	 * The round's beacon and the key that produced it. Without them, the beacon is a hash of the previous
+	 * result.
+	 */
 	readonly drawn?: Required<Pick<RoundResult, "beacon" | "beaconKey">> | undefined;
 }
 
@@ -169,7 +172,7 @@ export function voidResult(
 /** This node's records of the decision on one round's sum. */
 interface SumRecords {
 	readonly records: readonly SumRecord[];
-	/** Secrets stored beside them, by iteration. */
+	/** The secrets stored alongside the records, by iteration. */
 	readonly held: ReadonlyMap<number, ByteParts>;
 }
 

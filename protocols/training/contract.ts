@@ -93,7 +93,10 @@ export type TrainingOutput =
 	| { readonly kind: "withdrawn"; readonly round: number; readonly code: string; readonly reason: string }
 	/** The job is halted until the organization consents ({@link TrainingJob.agree}). */
 	| { readonly kind: "waits"; readonly round: number; readonly reason: string }
-	/** A certified round: a checkpoint. Rounds that others certified while this node was away are skipped. */
+	/**
+	 * A certified round, which is a checkpoint. Rounds that others certified while this node was offline are
+	 * skipped.
+	 */
 	| {
 			readonly kind: "round";
 			readonly content: RoundResult;

@@ -12,7 +12,7 @@ const MAX_MESSAGE_BYTES = 1024 * 1024;
 const round = z.int().min(0).max(1_000_000);
 
 export const trainingMessageSchema = z.discriminatedUnion("kind", [
-	/** A message of the decision on a round's sum, or of the sum itself. */
+	/** A consensus or aggregation message for a round's sum. */
 	z.strictObject({ kind: z.literal("sum"), round, message: z.discriminatedUnion("kind", [...sumMessages]) }),
 	/** The sender's position: its current round, and the hash of the result that the round starts from. */
 	z.strictObject({
@@ -26,7 +26,7 @@ export const trainingMessageSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("certified"), result: certifiedResultSchema }),
 	/** Asks for the result with this hash and for the state after it. */
 	z.strictObject({ kind: z.literal("state_request"), hash: hashBytes }),
-	/** The answer: the blob is the state whose hash the content names. */
+	/** The reply to a state request. The blob is the state whose hash the content names. */
 	z.strictObject({ kind: z.literal("state"), content: roundResultSchema }),
 ]);
 

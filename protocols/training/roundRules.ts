@@ -94,7 +94,7 @@ export class RoundRules {
 	 */
 	get requiredSurvivors(): readonly PeerId[] | undefined {
 		const { lost, excluded, round } = this.#checkpoint;
-		// The decision after the last round makes no sum.
+		// The decision after the last round involves no sum.
 		if (round >= this.#options.rounds) return undefined;
 		if (lost === undefined || this.#options.hasNoise !== false || this.#isAgreed()) return undefined;
 		return lost.filter((peer) => !excluded.includes(peer));
@@ -168,7 +168,7 @@ export class RoundRules {
 		};
 	}
 
-	/** The graph of a large cohort follows from the beacon of the job's start. */
+	/** Derives the graph of a large cohort from the beacon of the job's start. */
 	#graphOf(selected: readonly PeerId[]): Pick<AggregationConfig, "cohort" | "graphSeed"> {
 		const { seed } = this.#options;
 		const cohort = cohortOfSelected(this.#options, selected.length);
@@ -190,7 +190,10 @@ export class RoundRules {
 	}
 }
 
-/** The options of the round that evaluates the final model. A stale contribution would be about an earlier model. */
+/**
+ * Returns the options of the round that evaluates the final model. A stale contribution would describe an
+ * earlier model.
+ */
 function evaluationOptions(options: TrainingJobOptions): TrainingJobOptions {
 	const { evaluationRing, buffer } = options;
 	return {

@@ -21,7 +21,7 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 	}),
 	/** The result that this node computed from a decided sum. Its state is stored with the record. */
 	z.strictObject({ kind: z.literal("computed"), content: roundResultSchema }),
-	/** A result that the others certified while this node was away. */
+	/** A result that the others certified while this node was offline. */
 	z.strictObject({ kind: z.literal("certified"), result: certifiedResultSchema }),
 	/** This node reveals no more shares of a round's sum, because it is about to vote that the sum is lost. */
 	z.strictObject({ kind: z.literal("closed"), round: z.int() }),

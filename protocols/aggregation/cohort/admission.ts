@@ -43,15 +43,19 @@ export function admissionFlaw(
 }
 
 /**
- * For each member, how often an iteration of this round failed while it held a seat without an input. It only orders the
- * queue. A node counts every failure that it coordinated itself, but the reports of each other coordinator once. So false
- * reports add at most f to an honest member's count, whereas that of a member that keeps blocking the round has no limit.
+ * Counts, for each member, the iterations of this round that failed while it held a seat without providing an
+ * input. The count only orders the queue. A node counts every failure that it coordinated itself, but counts
+ * each other coordinator's reports only once. False reports therefore add at most f to an honest member's
+ * count, while the count of a member that keeps blocking the round is unbounded.
  */
 export type IdleSeats = ReadonlyMap<PeerId, number>;
 
 const NO_IDLE_SEATS: IdleSeats = new Map();
 
-/** Whether the members that are ready fill the buffer, and no awaited member has left fewer seats idle than one of them. */
+/**
+ * Whether the ready members fill the buffer, and no awaited member has a lower idle-seat count than one of
+ * them.
+ */
 export function isBufferFull(
 	ready: readonly PeerId[],
 	awaited: readonly PeerId[],

@@ -64,7 +64,7 @@ export function advertFlaw(advert: Advert, sidPre: Uint8Array, admission: Admiss
 	if (refused !== undefined) return refused;
 	if (!equalBytes(advert.sidPre, sidPre)) return "its keys are for another session, model or configuration";
 	if (!isAuthentic(advert)) return "its signature is wrong";
-	// A low-order key gives every mate the same all-zero secret, whatever its own key.
+	// A low-order key yields the all-zero shared secret with every mate, regardless of the mate's key.
 	return [advert.maskKey, advert.channelKey].some(isLowOrder) ? "it sent a key of low order" : undefined;
 }
 
@@ -180,7 +180,7 @@ export function shareSetHashOf(sid: Uint8Array, cohort: Uint8Array, treeRoot: Ui
 
 export const TAG_BYTES = 16;
 
-/** The tag in a dealer's bundle for its edge to `mate`. */
+/** Returns the tag for the edge to `mate` from a dealer's bundle. */
 export function edgeTagIn(
 	graph: CohortGraph,
 	bundle: Bundle | undefined,
@@ -206,7 +206,7 @@ export function hasEdge({ roster: { graph }, bundles }: Sharing, u: PeerId, v: P
 	return true;
 }
 
-/** Edges of a cohort that neither end masked: two positions in the graph each, the lower first. */
+/** The edges of a cohort that neither end masked. Each is a pair of graph positions, lower first. */
 export class ApartEdges {
 	readonly #graph: CohortGraph;
 	readonly #edges: ReadonlySet<number>;
@@ -216,7 +216,7 @@ export class ApartEdges {
 		this.#edges = new Set(edges);
 	}
 
-	/** @param sharing with the sharings of the whole cohort */
+	/** @param sharing must include the sharings of the whole cohort */
 	static of(sharing: Sharing): ApartEdges {
 		const { graph } = sharing.roster;
 		const edges = sharing.cohort.flatMap((low) =>
@@ -248,7 +248,7 @@ export class ApartEdges {
 		return this.#edges.size > 0 && this.#edges.has(keyOfEdge(this.#graph, u, v));
 	}
 
-	/** Sorted, so that one set has one encoding. */
+	/** Encodes the edges in sorted order, so that each set has a unique encoding. */
 	bytes(): Uint8Array {
 		const sorted = Uint32Array.from(this.#edges).sort();
 		const bytes = new Uint8Array(EDGE_BYTES * sorted.length);
@@ -268,7 +268,7 @@ export function maskMates(sharing: Sharing, member: PeerId): PeerId[] {
 	return sharing.roster.graph.matesOf(member).filter((mate) => hasEdge(sharing, member, mate));
 }
 
-// Trees over the cohort, in the graph's order; a member that is missing has an empty leaf.
+// Merkle trees over the cohort follow the graph's order. A missing member has an empty leaf.
 
 const ABSENT = leafHash(new Uint8Array());
 
@@ -277,7 +277,7 @@ export function advertLeaf(advert: Advert): Uint8Array {
 	return keyedLeaf(advert.maskKey, statementHash(advert));
 }
 
-/** Leaf of a sharing: commitment to the self seed and the rest of it. */
+/** Returns the leaf of a sharing, which covers the self-seed commitment and the hash of the bundle. */
 export function bundleLeaf(bundle: Bundle): Uint8Array {
 	return keyedLeaf(bundle.seedCommitment, statementHash(bundle));
 }

@@ -13,22 +13,22 @@ import type { CohortParameters, RingCohort } from "./cohortParameters.ts";
 export interface CohortGraph {
 	/** Sorted. */
 	readonly members: readonly PeerId[];
-	/** Every member, by position; Merkle trees over the cohort have this order. */
+	/** All members, by position. Merkle trees over the cohort use this order. */
 	readonly order: readonly PeerId[];
 	/** @returns -1 for a non-member */
 	positionOf(member: PeerId): number;
 	/** Whether a wire-encoded member set (memberSet.ts) contains this member. */
 	isIn(set: Uint8Array, member: PeerId): boolean;
-	/** Share holders of a member; the one at i has share i + 1. A member holds shares of its own holders. */
+	/** Returns a member's share holders. The holder at index i has share i + 1. The relation is symmetric. */
 	holdersOf(member: PeerId): readonly PeerId[];
 	/** The members that share a pairwise mask with this one. The relation is symmetric. */
 	matesOf(member: PeerId): readonly PeerId[];
 	/** The index of `other` among a member's holders (or mates), or -1. */
 	holderIndex(member: PeerId, other: PeerId): number;
 	mateIndex(member: PeerId, other: PeerId): number;
-	/** Holders and mates, by position. */
+	/** Returns a member's holders and mates, ordered by position. */
 	neighboursOf(member: PeerId): readonly PeerId[];
-	/** t, in a roster of this size. */
+	/** Returns the threshold t for a roster of this size. */
 	threshold(rosterSize: number): number;
 	/** Returns why unmasking these survivors' sum would be unsafe, or undefined if it is safe. */
 	thinSpot(survivors: Iterable<PeerId>): string | undefined;
@@ -76,7 +76,7 @@ export function cohortGraph(
 	return graph;
 }
 
-/** A job's sessions have the same members in the same order, round after round. */
+/** Caches the last graph, because a job's sessions have the same members in the same order in every round. */
 const recent = new WeakMap<readonly PeerId[], { readonly key: string; readonly graph: CohortGraph }>();
 
 function inRandomOrder(members: readonly PeerId[], seed: Uint8Array): PeerId[] {
@@ -134,7 +134,7 @@ class CompleteGraph implements CohortGraph {
 		return this.holderIndex(member, other);
 	}
 
-	/** t = floor(n/2)+1: safe together with the one certificate. */
+	/** Returns t = floor(n/2)+1, which is safe in combination with the single certificate. */
 	threshold(rosterSize: number): number {
 		return Math.floor(rosterSize / 2) + 1;
 	}
@@ -194,7 +194,10 @@ class RingGraph implements CohortGraph {
 		return this.#parameters.threshold;
 	}
 
-	/** The `degree` nearest, half of them on each side, from the farthest before to the farthest after. */
+	/**
+	 * Returns the `degree` nearest members, half on each side, from the farthest predecessor to the farthest
+	 * successor.
+	 */
 	#around(member: PeerId, degree: number): readonly PeerId[] {
 		const at = this.#positions.get(member);
 		if (at === undefined) return [];
@@ -248,7 +251,7 @@ class RingGraph implements CohortGraph {
 		for (let a = 0; a + width < size; a++) {
 			let other = emptiest[a + width] as number;
 			if (a < width) {
-				// The other window must end before this one begins again.
+				// The second window must end before it wraps around into this one.
 				other = 2 * width;
 				for (let b = a + width; b <= a + size - width; b++) other = Math.min(other, counts[b] as number);
 			}

@@ -22,16 +22,18 @@ interface CompleteCohort {
 	readonly graph: "complete";
 }
 
-/** A ring in random order: shares and masks go to the nearest on both sides. */
+/**
+ * A randomly ordered ring. Each member exchanges shares and masks with its nearest neighbors on both sides.
+ */
 export interface RingCohort {
 	readonly graph: "ring";
-	/** ks, even: share holders of a member. */
+	/** ks: the number of share holders per member. Always even. */
 	readonly holders: number;
-	/** t: shares that reconstruct. */
+	/** t: the number of shares needed to reconstruct a secret. */
 	readonly threshold: number;
 	/** km, even: the number of pairwise masks per member. */
 	readonly mates: number;
-	/** w: survivors that any two disjoint windows of km/2 positions must have together. */
+	/** w: the minimum combined number of survivors in any two disjoint windows of km/2 positions. */
 	readonly windowSurvivors: number;
 }
 
@@ -39,23 +41,26 @@ export type CohortParameters = CompleteCohort | RingCohort;
 
 const SECURITY_BITS = 40;
 const CORRECTNESS_BITS = 40;
-/** A survivor set that leaves a thin spot costs an iteration, not the round's inputs. */
+/** A survivor set with a thin spot only costs an iteration. It does not put the round's inputs at risk. */
 const RETRY_BITS = 20;
-/** Orders that an adversary may have tried before the beacon was fixed, as a power of two (decision 022). */
+/**
+ * log2 of the number of orderings that an adversary may have tried before the beacon was fixed (decision
+ * 022).
+ */
 const BIAS_BITS = 32;
 
 export interface CohortAssumptions {
 	/** n */
 	readonly members: number;
-	/** f: corrupt members, the coordinator perhaps among them. */
+	/** f: the number of corrupt members, which may include the coordinator. */
 	readonly corruption: number;
-	/** Members that may be missing from a survivor set: n - minimumSurvivors. */
+	/** The number of members that may be missing from a survivor set: n - minimumSurvivors. */
 	readonly dropped: number;
 }
 
 /**
- * The smallest graph that holds under the assumptions.
- * @throws AlthingError `aggregation.no_parameters` saying which condition cannot be met
+ * Returns the smallest graph that meets the conditions under these assumptions.
+ * @throws AlthingError `aggregation.no_parameters`, naming the condition that cannot be met
  */
 export function cohortParameters(assumed: CohortAssumptions): CohortParameters {
 	const { members, corruption, dropped } = assumed;
@@ -136,8 +141,8 @@ function maskParameters(
 }
 
 /**
- * The mask degree that would do if dropouts did not depend on the graph (S2 of Bell et al., at 2^-41):
- * for comparison only, since a corrupt coordinator chooses them.
+ * Returns the mask degree that would suffice if dropouts were independent of the graph (S2 of Bell et al., at
+ * 2^-41). For comparison only, because a corrupt coordinator chooses the dropouts.
  */
 export function mateCountAgainstChance({ members, corruption, dropped }: CohortAssumptions): number {
 	const bad = corruption + dropped;
@@ -151,7 +156,10 @@ export function mateCountAgainstChance({ members, corruption, dropped }: CohortA
 
 type Ratio = readonly [numerator: number, denominator: number];
 
-/** Smallest x with weight P[X >= x] <= 2^-bits, X hypergeometric: `drawn` of `total`, of which `marked` count. */
+/**
+ * Returns the smallest x with weight P[X >= x] <= 2^-bits. X is hypergeometric: the number of marked items
+ * among `drawn` draws from `total` items, of which `marked` are marked.
+ */
 function rareFrom(total: number, marked: number, drawn: number, weight: Ratio, bits: number): number {
 	const all = binomial(total, drawn) * BigInt(weight[1]);
 	const factor = BigInt(weight[0]) << BigInt(bits);
@@ -170,7 +178,10 @@ function rareFrom(total: number, marked: number, drawn: number, weight: Ratio, b
 	return least;
 }
 
-/** Largest x with weight P[X < x] <= 2^-bits: fewer than x are marked when more than drawn - x are not. */
+/**
+ * Returns the largest x with weight P[X < x] <= 2^-bits. Fewer than x draws are marked when more than drawn -
+ * x are unmarked.
+ */
 function assuredUpTo(total: number, marked: number, drawn: number, weight: Ratio, bits: number): number {
 	return drawn + 1 - rareFrom(total, total - marked, drawn, weight, bits);
 }

@@ -24,7 +24,9 @@ export interface AggregationConfig {
 	readonly iteration: number;
 	/** 32 bytes. Members with different models derive different sessions, so their masks never cancel. */
 	readonly modelHash: Uint8Array;
-	/** 32 bytes over everything else the members must agree on (encoding, privacy, hyperparameters). */
+	/**
+	 * A 32-byte hash of all other settings that the members must agree on (encoding, privacy, hyperparameters).
+	 */
 	readonly configHash: Uint8Array;
 	/** The job's participants. All of them vote, and all may contribute unless `selected` is set. */
 	readonly electorate: Electorate;
@@ -43,9 +45,9 @@ export interface AggregationConfig {
 	readonly minimumSurvivors: number;
 	/** The graph parameters for the eligible members, from `cohortParameters`. */
 	readonly cohort: CohortParameters;
-	/** 32 bytes from a beacon (`graphSeedOf`) that order the members of a sparse cohort. */
+	/** A 32-byte seed, derived from a beacon (`graphSeedOf`), that orders the members of a sparse cohort. */
 	readonly graphSeed: Uint8Array;
-	/** Coordinates of the vector, d. */
+	/** The length d of the vector. */
 	readonly length: number;
 	/** The ring is the integers mod 2^modulusBits. */
 	readonly modulusBits: ModulusBits;

@@ -21,7 +21,7 @@ export interface SessionParameters {
 	readonly minimumSurvivors: number;
 	/** The parameters of the masking graph. */
 	readonly cohort: CohortParameters;
-	/** 32 bytes that order the members of a sparse cohort. */
+	/** A 32-byte seed that orders the members of a sparse cohort. */
 	readonly graphSeed: Uint8Array;
 	readonly length: number;
 	readonly modulusBits: ModulusBits;

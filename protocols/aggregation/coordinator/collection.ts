@@ -77,7 +77,7 @@ export class Collection {
 	#shareTree: MerkleTree | undefined;
 	#metaTree: MerkleTree | undefined;
 
-	/** @param sumWorkId names the additions of inputs */
+	/** @param sumWorkId the work id under which inputs are added up */
 	constructor(context: Context, sumWorkId: string) {
 		this.#context = context;
 		this.#without = {
@@ -111,7 +111,10 @@ export class Collection {
 		return this.#adverts.size >= smallestRoster(this.#context.config.minimumSurvivors);
 	}
 
-	/** A later advert replaces an earlier one: its author restarted before the roster was fixed. */
+	/**
+	 * Adds an advert. A later advert replaces an earlier one, because its author restarted before the roster
+	 * was fixed.
+	 */
 	addAdvert(advert: Advert, from: PeerId, out: Outbox): void {
 		const { sidPre, admission } = this.#context;
 		const flaw = advert.author === from ? advertFlaw(advert, sidPre, admission) : "it was signed by another";
@@ -121,7 +124,7 @@ export class Collection {
 		} else out.fault(from, "bad_advert", `The session keys of ${from} are refused: ${flaw}.`);
 	}
 
-	/** @throws AlthingError `aggregation.bad_roster` when too few answered */
+	/** @throws AlthingError `aggregation.bad_roster` when too few members answered */
 	fixRoster(): Roster {
 		const { config, sidPre, graph } = this.#context;
 		const { capacity = this.#adverts.size } = config.buffer ?? {};
@@ -231,7 +234,7 @@ export class Collection {
 		}
 	}
 
-	/** Unanswered complaints against dealers not yet disproved. */
+	/** Returns the unanswered complaints against dealers that have not been disproved yet. */
 	openComplaints(): Map<PeerId, Complaint[]> {
 		const open = new Map<PeerId, Complaint[]>();
 		for (const [dealer, against] of this.#complaints) {
@@ -370,12 +373,12 @@ export class Collection {
 		}
 	}
 
-	/** The masked inputs themselves, by author, where all are kept. */
+	/** The individual masked inputs by author, if the session keeps them. */
 	get kept(): ReadonlyMap<PeerId, Uint8Array> | undefined {
 		return this.#keepsInputs ? this.#kept : undefined;
 	}
 
-	/** The masked input is here, and the public part if it has one. */
+	/** Whether a member's masked input has arrived, along with its public part if it has one. */
 	#isComplete(member: PeerId): boolean {
 		const meta = this.#metas.get(member);
 		return meta !== undefined && this.#context.parts.holds(claimsOf([meta]));
@@ -414,7 +417,7 @@ export class Collection {
 		this.#summed.clear();
 	}
 
-	/** Adds an input that was sent again, and checked. */
+	/** Adds an input that has been resent and verified. */
 	addAgain(author: PeerId, packed: Uint8Array, out: Outbox): void {
 		this.#summed.add(author);
 		this.sum.add(packed, author !== this.#context.self, out);
@@ -426,7 +429,10 @@ export class Collection {
 		this.#kept.clear();
 	}
 
-	/** Fixes the tree over the signed inputs that are in the sum. @returns its root */
+	/**
+	 * Builds the Merkle tree over the signed inputs in the sum.
+	 * @returns the tree's root
+	 */
 	fixMetas(): Uint8Array {
 		this.#metaTree = cohortTree(this.#context.graph, this.#metas, metaLeaf);
 		return this.#metaTree.root;

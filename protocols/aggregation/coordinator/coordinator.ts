@@ -46,10 +46,10 @@ export class Coordinator {
 		this.#phases.receive(from, message, blob, out);
 	}
 
-	/** @returns false when the work is not a coordinator's */
+	/** @returns false if the work does not belong to the coordinator */
 	completed(workId: string, result: AggregationTaskResult, out: Outbox): boolean {
 		if (!workId.startsWith(COORDINATOR_WORK)) return false;
-		// Inputs are added up as they arrive, in whatever phase.
+		// Inputs are added up as they arrive, regardless of the phase.
 		if (workId === SUM_WORK && (result.kind === "sum" || result.kind === "digest")) {
 			this.#collection.sum.completed(result, out);
 			this.#phases.advance(out);
@@ -66,7 +66,7 @@ export class Coordinator {
 		this.#phases.advance(out);
 	}
 
-	/** The iteration is over. */
+	/** Ends the iteration. */
 	end(out: Outbox): void {
 		this.#phases.end(undefined, out);
 	}

@@ -18,7 +18,7 @@ const DEALT_AT_ONCE = 80;
 export class AdvertisePhase implements Phase {
 	readonly step = "keys";
 	readonly #state: CoordinatorState;
-	/** Timeouts before the buffer could be used. */
+	/** The number of timeouts that expired before the buffer was usable. */
 	#inVain = 0;
 
 	constructor(state: CoordinatorState) {
@@ -167,7 +167,7 @@ class ComplaintPhase implements Phase {
 			shareSetHash,
 		});
 		const input = new InputPhase(this.#state, header);
-		// Members outside U2 hold shares too; they serve them only for a share set that they accepted.
+		// Members outside U2 also hold shares, but serve them only for a share set that they have accepted.
 		const shared = new Set(cohort);
 		for (const member of roster.members) if (!shared.has(member)) input.ask(member, false, out);
 		return input;

@@ -48,7 +48,7 @@ export class InputSum {
 		this.#dispatch(out);
 	}
 
-	/** Inputs that were kept until now. */
+	/** Adds inputs that have been held back so far. */
 	addAll(packed: readonly Uint8Array[], out: Outbox): void {
 		this.#waiting.push(...packed);
 		this.#dispatch(out);
@@ -69,7 +69,7 @@ export class InputSum {
 		return this.#working;
 	}
 
-	/** The sum of everything added, unless a worker is adding to it; undefined for none. */
+	/** The sum of all inputs added. Undefined if there are none, or while a worker is adding to it. */
 	get total(): Uint8Array | undefined {
 		return this.#total;
 	}

@@ -13,12 +13,12 @@ import type { MessageOf, Projection } from "../wire/messages.ts";
 import { projectionSeed, vectorHash } from "../wire/sessionId.ts";
 import { isAuthentic } from "../wire/statements.ts";
 
-/** Inputs that are asked for, or projected, at a time. */
+/** The number of inputs that are requested or projected concurrently. */
 const AT_A_TIME = 4;
 /** The maximum number of liars' inputs kept for the comparison. Further ones count as missing. */
 const KEPT_INPUTS = 4;
 
-/** True when a projection is its survivor's own statement about exactly this proposal. */
+/** Whether a projection is a survivor's own statement about exactly this proposal. */
 export function isProjectionOf(
 	projection: Projection,
 	hash: Uint8Array,

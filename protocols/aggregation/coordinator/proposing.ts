@@ -221,7 +221,7 @@ class ProposePhase implements Phase {
 		else out.work(COMPARE_WORK, this.#comparisonOf(new Map()));
 	}
 
-	/** @param shown masked inputs of survivors whose projection was false */
+	/** @param shown the masked inputs of survivors whose projection was wrong */
 	#comparisonOf(shown: ReadonlyMap<PeerId, Uint8Array>): AggregationTask {
 		const { length, modulusBits } = this.#state.context.config;
 		const claimed = [...this.#projections].filter(([author]) => !shown.has(author));

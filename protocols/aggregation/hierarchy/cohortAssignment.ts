@@ -23,11 +23,11 @@ export interface AssignedCohort {
 	readonly electorate: Electorate;
 	readonly minimumSurvivors: number;
 	readonly parameters: CohortParameters;
-	/** Orders the cohort's ring. */
+	/** The seed that orders the cohort's ring. */
 	readonly graphSeed: Uint8Array;
 }
 
-/** @throws AlthingError `hierarchy.not_dealt` when the peer is in none of them */
+/** @throws AlthingError `hierarchy.not_dealt` if the peer is in none of the cohorts */
 export function cohortIn(cohorts: readonly AssignedCohort[], peer: PeerId): AssignedCohort {
 	const cohort = cohorts.find(({ electorate }) => electorate.members.includes(peer));
 	if (cohort !== undefined) return cohort;
@@ -39,11 +39,11 @@ export interface HierarchyRules {
 	readonly members: readonly PeerId[];
 	/** f over all members. */
 	readonly corruption: number;
-	/** Largest cohort, 3 to 1024. */
+	/** The maximum cohort size, 3 to 1024. */
 	readonly cohortSize: number;
 	/** The fraction of a cohort that may drop out. */
 	readonly toleratedDropout: number;
-	/** 32 bytes of a stretched beacon (`graphSeedOf`), fixed after the members. */
+	/** 32 bytes derived from a stretched beacon (`graphSeedOf`), fixed after the membership. */
 	readonly seed: Uint8Array;
 }
 

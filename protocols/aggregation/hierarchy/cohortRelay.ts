@@ -11,7 +11,10 @@ import type { TreeMessageOf } from "./messages.ts";
 import { cohortSlot, type RoundName, rootSlot } from "./statements.ts";
 import type { TreeCollector } from "./treeConfig.ts";
 
-/** Roots that one member can make this node collect votes for. A common limit would let one member use it up. */
+/**
+ * The number of roots for which one member can make this node collect votes. The limit is per member, because
+ * a single member could exhaust a shared one.
+ */
 const MAX_BOXES_PER_MEMBER = 16;
 
 export class CohortRelay {

@@ -14,11 +14,11 @@ const DOMAIN = "althing/hierarchy/1";
 /** The maximum number of parts in one addition. */
 export const FAN_IN = 16;
 
-/** A sum as the tree knows it. */
+/** Identifies a sum within the tree. */
 export interface SumName {
 	/** Hash of the packed vector. */
 	readonly sumHash: Uint8Array;
-	/** Contributors of all cohorts below. */
+	/** The number of contributors in all cohorts below this sum. */
 	readonly survivors: number;
 }
 
@@ -47,15 +47,15 @@ export function sumHashOf(packed: Uint8Array): Uint8Array {
 	return hashFields(`${DOMAIN}/sum`, packed);
 }
 
-/** Names a sum by its hash and its contributors. */
+/** Identifies a sum by its hash and its number of contributors. */
 export function nameOf(packed: Uint8Array, survivors: number): SumName {
 	return { sumHash: sumHashOf(packed), survivors };
 }
 
 /**
  * Adds certified sums.
- * @param parts 1 to {@link FAN_IN} of them, packed
- * @throws AlthingError `hierarchy.bad_parts` for too many or for bytes that are no vector
+ * @param parts 1 to {@link FAN_IN} packed sums
+ * @throws AlthingError `hierarchy.bad_parts` if there are too many parts, or one is not a valid vector
  */
 export function add(
 	parts: readonly { readonly packed: Uint8Array; readonly survivors: number }[],
@@ -93,7 +93,7 @@ export function add(
 	};
 }
 
-/** Known only when every part and the total are fixed. */
+/** Derives the seed of an addition, which is unknown until every part and the total are fixed. */
 function additionSeed(parts: readonly SumName[], total: SumName): Uint8Array {
 	return hashFields(
 		`${DOMAIN}/addition`,
@@ -102,10 +102,10 @@ function additionSeed(parts: readonly SumName[], total: SumName): Uint8Array {
 }
 
 /**
- * Checks an addition for the holder of one of its parts and of the total.
- * @param own the part and its index. Two parts may be equal, so a search by hash could leave one unchecked.
- * @returns what is wrong, or undefined. If the holders of all parts find nothing, the total is their sum, except
- *   with probability 2^-128.
+ * Checks an addition from the viewpoint of a member that holds one of its parts and the total.
+ * @param own the part and its index. Two parts may be equal, so a lookup by hash could leave one unchecked.
+ * @returns the flaw, or undefined. If no holder of any part finds a flaw, the total is the sum of the parts,
+ *   except with probability 2^-128.
  */
 export function additionFlaw(
 	addition: Addition,
@@ -155,11 +155,11 @@ export function additionsHashOf(additions: readonly Addition[]): Uint8Array {
 }
 
 /**
- * Checks a tree for one cohort: that the additions are exactly the tree over the named sums, and the vectors on the
- * cohort's path to the root.
+ * Checks a tree on behalf of one cohort. The additions must form exactly the tree over the named sums, and
+ * the vectors on the cohort's path to the root must match.
  * @param tree the cohorts' sums in order, and all additions as {@link additionsOn} lists them
  * @param totals the packed total of each addition on the path, lowest first
- * @returns what is wrong, or undefined
+ * @returns the flaw, or undefined
  */
 export function treeFlaw(
 	tree: { readonly sums: readonly SumName[]; readonly additions: readonly Addition[] },
@@ -196,7 +196,7 @@ function areSameSums(a: readonly SumName[], b: readonly SumName[]): boolean {
 }
 
 /**
- * The whole tree over certified cohort sums, {@link FAN_IN} at a time.
+ * Builds the whole tree over certified cohort sums, adding {@link FAN_IN} at a time.
  * @returns the root's vector and each cohort's path, in the order given
  */
 export function combine(

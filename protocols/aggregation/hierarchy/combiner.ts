@@ -47,7 +47,7 @@ export class Combiner {
 	readonly #sums = new Map<number, CertifiedSum>();
 	/** The speaker of each cohort. */
 	readonly #speakers = new Map<number, PeerId>();
-	/** For each cohort, the members that report that it will have no sum. */
+	/** For each cohort, the members that reported that it will not produce a sum. */
 	readonly #absent = new Map<number, Set<PeerId>>();
 	/** Cohorts that did not check a root in time. */
 	readonly #silent = new Set<number>();
@@ -118,7 +118,8 @@ export class Combiner {
 	#propose(out: TreeCollector): void {
 		const { cohorts, combineTimeoutMs } = this.#config;
 		if (this.#proposal !== undefined || this.#attested !== undefined) return;
-		// An honest member must be among those that report it: a corrupt one could have its cohort left out.
+		// At least one honest member must report the absence. Otherwise a corrupt member could get its cohort
+		// left out.
 		const absent = cohorts.filter(
 			({ index, electorate }) =>
 				!this.#sums.has(index) && (this.#absent.get(index)?.size ?? 0) > electorate.corruption,

@@ -24,7 +24,7 @@ export class Convictions {
 		this.#config = config;
 	}
 
-	/** The value of the first certified conviction, which this member proposes when it combines. */
+	/** The value of the first certified conviction, which this member proposes when it is the combiner. */
 	get first(): Uint8Array | undefined {
 		const [offender] = this.#certified.keys();
 		return offender === undefined ? undefined : this.#valueOf(offender);
@@ -36,8 +36,8 @@ export class Convictions {
 	}
 
 	/**
-	 * The member that a decided value convicts; undefined for a root. It needs no certificate, which a restart loses:
-	 * the honest members that voted for the value have verified one.
+	 * Returns the member that a decided value convicts, or undefined if the value is a root. No certificate is
+	 * needed (a restart loses it), because the honest members that voted for the value have verified one.
 	 */
 	offenderOf(decided: Uint8Array): PeerId | undefined {
 		const members = this.#config.cohorts.flatMap(({ electorate }) => electorate.members);

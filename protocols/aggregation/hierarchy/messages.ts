@@ -9,7 +9,7 @@ import { FAN_IN } from "./combination.ts";
 
 /** The maximum number of cohorts, whose certificates must fit in one message. */
 export const MAX_COHORTS = 64;
-/** The certificates of some 20,000 members. */
+/** Large enough for the certificates of about 20,000 members. */
 const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** The number of additions in the largest tree, which has two levels. */
 const MAX_ADDITIONS = MAX_COHORTS / FAN_IN + 1;
@@ -36,13 +36,13 @@ const addition = z.strictObject({
 const certificate = certificateSchema;
 const certificates = z.array(z.strictObject({ cohort, certificate })).max(MAX_COHORTS);
 
-/** Everything above the cohorts' own sessions. */
+/** All messages above the level of the cohorts' own sessions. */
 const treeMessages = [
-	/** To the cohort's coordinator: the author has verified the cohort's sum, and may know of a root already. */
+	/** To the cohort's coordinator: the author has verified the cohort's sum, and may already know a root. */
 	z.strictObject({ kind: z.literal("cohortVote"), signed: signedStatementSchema, knowsRoot: z.boolean() }),
-	/** To the combiner: a certified sum, which is the payload. */
+	/** To the combiner: a certified sum, sent as the payload. */
 	z.strictObject({ kind: z.literal("cohortSum"), statement, certificate }),
-	/** To the combiner, from each member: its cohort will have no sum. */
+	/** From each member to the combiner: the member's cohort will not produce a sum. */
 	z.strictObject({ kind: z.literal("absent"), cohort }),
 	/** To the combiner: the author has verified the proof that a member of its cohort corrupted the sum. */
 	z.strictObject({ kind: z.literal("convictionVote"), offender: peerId, signed: signedStatementSchema }),
@@ -51,7 +51,7 @@ const treeMessages = [
 	 * which pass it to later combiners.
 	 */
 	z.strictObject({ kind: z.literal("convicted"), offender: peerId, certificate }),
-	/** Down to an included cohort: all additions of the tree. The payload is the totals on that cohort's path. */
+	/** To an included cohort: all additions of the tree. The payload holds the totals on that cohort's path. */
 	z.strictObject({
 		kind: z.literal("path"),
 		included,

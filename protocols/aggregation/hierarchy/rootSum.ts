@@ -68,7 +68,7 @@ export class RootSum {
 	#speaker: PeerId;
 	#combiner: PeerId;
 	#from: Uint8Array | undefined;
-	/** The member that the decided value convicts, until that is output. */
+	/** The member that the decided value convicts, until the conviction is output. */
 	#offender: PeerId | undefined;
 	#nowMs = 0;
 	#repeatedMs = 0;
@@ -89,7 +89,8 @@ export class RootSum {
 					iteration <= this.iteration &&
 					(this.#member.accepts(proposalHash) || this.#member.convictions.accepts(proposalHash)),
 				offer: (iteration) => {
-					// A root without the spoiled cohort would let the offender spoil the next round too.
+					// Prefer a conviction: a root that merely omits the spoiled cohort would let the offender spoil the
+					// next round too.
 					const proposalHash = this.#member.convictions.first ?? this.#attested;
 					return proposalHash && { iteration, proposalHash };
 				},
@@ -190,7 +191,7 @@ export class RootSum {
 		});
 	}
 
-	/** The cohort has no sum: this member has checked the proof that the offender spoiled it. */
+	/** Reports that the cohort has no sum. This member has verified the proof that `offender` spoiled it. */
 	spoiled(offender: PeerId, nowMs: number): RootEffects {
 		return this.#step(nowMs, (out) => this.#climb(out, this.#member.spoiled(offender)));
 	}
@@ -252,7 +253,8 @@ export class RootSum {
 		const { sum, survivors, included } = root;
 		const beacons = included.map(({ cohort, beacon }) => `${cohort} ${toHex(beacon)}`).join();
 		const beacon = hashFields("althing/hierarchy/3/beacon", beacons);
-		// From the value, not the certificate: members may hold certificates of different iterations for one value.
+		// Derive the proposer from the value, because members may hold certificates of different iterations for
+		// the same value.
 		const proposer = this.#options.leaderOf(value.sum?.iteration ?? 0);
 		out.output({ kind: "released", sum, survivors, beacon, proposer, iteration: 0 });
 	}

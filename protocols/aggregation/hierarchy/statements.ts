@@ -43,11 +43,12 @@ export function cohortValue(
 }
 
 /**
- * The value that every included cohort attests to and all members decide on. It covers each cohort's sum and all
- * additions: otherwise a combiner could show each cohort other parts for the rest, and so choose the total.
+ * Returns the value that every included cohort attests to and all members decide on. It covers each cohort's
+ * sum and all additions. Otherwise a combiner could show each cohort different parts for the other cohorts,
+ * and thereby choose the total.
  *
- * Stored decisions hold it as an opaque hash. Those of earlier releases verify without it, and no member signs or
- * accepts their form of it.
+ * Stored decisions contain the value as an opaque hash. Decisions of earlier releases verify without it, and
+ * no member signs or accepts their form of the value.
  */
 export function rootValue(
 	dealing: Uint8Array,
@@ -66,7 +67,10 @@ export function convictionValue(dealing: Uint8Array, offender: PeerId): Uint8Arr
 	return hashFields(`${DOMAIN}/conviction`, dealing, offender);
 }
 
-/** The slot of a conviction. It is apart from the cohort's: the offender can still open the sum, and both are true. */
+/**
+ * Returns the slot of a conviction. It is separate from the cohort's slot, because the offender can still
+ * open the sum, in which case both statements are true.
+ */
 export function convictionSlot(name: RoundName, offender: PeerId): Slot {
 	return slotOf(name, "conviction", offender);
 }
@@ -99,7 +103,7 @@ export function survivorsOf(
 	return named === undefined || named.length < dealt.minimumSurvivors ? undefined : named;
 }
 
-/** A root may leave out fewer than half of the cohorts: any two that are decided on share one. */
+/** Whether a root includes more than half of the cohorts, so that any two decided roots share a cohort. */
 export function isMajority(included: number, cohorts: number): boolean {
 	return 2 * included > cohorts;
 }

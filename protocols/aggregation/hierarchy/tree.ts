@@ -54,7 +54,7 @@ const REPEAT_TIMER = "repeat";
 /** The initial retransmission delay, which doubles on each attempt. */
 const REPEAT_MS = 3000;
 const MAX_REPEAT_MS = 24_000;
-/** Different roots that one peer can have this node check. */
+/** The number of distinct roots that one peer can make this node check. */
 const MAX_ROOTS_OF_ONE = 8;
 
 export class TreeMember {
@@ -111,7 +111,7 @@ export class TreeMember {
 		return this.#attested.has(toHex(value)) && this.#roots.has(toHex(value));
 	}
 
-	/** The cohort's sum, which this node has verified itself. */
+	/** Provides the cohort's sum, which this node has verified itself. */
 	provideSum({
 		packed,
 		survivors,
@@ -136,7 +136,7 @@ export class TreeMember {
 		});
 	}
 
-	/** The cohort has no sum: this member has checked the proof that the offender spoiled it. */
+	/** Reports that the cohort has no sum. This member has verified the proof that `offender` spoiled it. */
 	spoiled(offender: PeerId): TreeEffects {
 		return this.#step((out) => {
 			this.convictions.convict(out, offender, this.#combiner);
@@ -144,12 +144,12 @@ export class TreeMember {
 		});
 	}
 
-	/** Sends votes and certificates of convictions again, in case they were lost. */
+	/** Resends conviction votes and certificates, in case they were lost. */
 	repeatConvictions(): TreeEffects {
 		return this.#step((out) => this.convictions.report(out, this.#combiner));
 	}
 
-	/** Another member coordinates the cohort now. */
+	/** Switches to a new cohort coordinator. */
 	coordinatorChanged(coordinator: PeerId): TreeEffects {
 		return this.#step((out) => {
 			this.#coordinator = coordinator;
@@ -157,7 +157,7 @@ export class TreeMember {
 		});
 	}
 
-	/** Another peer combines now. */
+	/** Switches to a new combiner. */
 	combinerChanged(combiner: PeerId): TreeEffects {
 		return this.#step((out) => {
 			this.#combiner = combiner;
@@ -277,7 +277,7 @@ export class TreeMember {
 		return { packed: path.at(-1) as Uint8Array, value, included };
 	}
 
-	/** A quorum of every cohort in a root has checked it. */
+	/** Accepts a root that a quorum of every included cohort has checked. */
 	#accept(out: TreeCollector, message: TreeMessageOf<"attested">): void {
 		const { cohorts } = this.#config;
 		const { included, additionsHash, certificates } = message;
@@ -304,7 +304,7 @@ export class TreeMember {
 	#repeat(out: TreeCollector): void {
 		const vote = this.#vote;
 		if (vote === undefined) return;
-		// A coordinator that restarted has lost both.
+		// A coordinator that restarted has lost both votes.
 		if (this.#sumVote !== undefined && vote.kind !== "cohortVote")
 			out.send(this.#coordinator, { kind: "cohortVote", signed: this.#sumVote, knowsRoot: true });
 		out.send(this.#coordinator, vote);
@@ -315,7 +315,7 @@ export class TreeMember {
 		return this.#cohort.electorate.members.includes(peer);
 	}
 
-	/** Runs a step, delivering messages from this node to itself within it. */
+	/** Runs a step, and delivers this node's messages to itself within that step. */
 	#step(run: (out: TreeCollector) => void): TreeEffects {
 		const out: TreeCollector = new EffectCollector();
 		run(out);

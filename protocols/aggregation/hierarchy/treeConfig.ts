@@ -13,7 +13,7 @@ export interface TreeConfig extends RoundName {
 	readonly self: SigningKey;
 	readonly length: number;
 	readonly modulusBits: number;
-	/** How long the combiner waits for cohorts that are late, then for cohorts that do not check its root. */
+	/** How long the combiner waits for late cohorts, and then for cohorts that have not checked its root. */
 	readonly combineTimeoutMs: number;
 	/** A cache shared among simulated members. Real nodes omit it. */
 	readonly computations?: PublicComputations | undefined;

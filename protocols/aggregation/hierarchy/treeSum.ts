@@ -33,7 +33,7 @@ export interface TreeSumOptions
 		Pick<SecureSumOptions, "held"> {
 	/** The session rules, except those that the cohort assignment determines. */
 	readonly rules: Omit<SessionRules, "jobId" | "minimumSurvivors" | "cohort" | "graphSeed" | "selected">;
-	/** Members convicted in earlier rounds: they vote, but are in no sum. */
+	/** Members convicted in earlier rounds. They vote, but contribute to no sum. */
 	readonly excluded?: readonly PeerId[] | undefined;
 }
 
@@ -45,7 +45,7 @@ export class TreeSum implements RoundSum {
 	readonly #root: RootSum;
 	#nowMs = 0;
 
-	/** @throws AlthingError `hierarchy.not_dealt`, and as {@link SecureSum} */
+	/** @throws AlthingError `hierarchy.not_dealt`, and the errors of {@link SecureSum} */
 	constructor(options: TreeSumOptions) {
 		const { self, cohorts, slot, records, rules, timing, linked, held, computations } = options;
 		this.#cohort = cohortIn(cohorts, self.peer);
@@ -187,7 +187,7 @@ export class TreeSum implements RoundSum {
 		return this.#cohort.electorate.members.includes(peer);
 	}
 
-	/** Carries the effects of the cohort's own sum. */
+	/** Forwards the effects of the cohort's own aggregation. */
 	#relay(out: Collector, effects: SumEffects): void {
 		for (const { record, held } of effects.persist ?? []) out.persist({ record: ofCohort(record), held });
 		for (const { to, message, blob } of effects.send ?? []) out.send(to, { kind: "cohort", message }, blob);
@@ -217,7 +217,7 @@ export class TreeSum implements RoundSum {
 		}
 	}
 
-	/** Carries the effects of the part above the cohort's sum. */
+	/** Forwards the effects of the levels above the cohort's sum. */
 	#pass(out: Collector, effects: RootEffects): void {
 		for (const entry of effects.persist ?? []) out.persist(entry);
 		for (const { to, message, blob } of effects.send ?? []) out.send(to, message, blob);

@@ -35,7 +35,7 @@ export class ValidationCoordinator {
 	readonly #edges = new Map<string, ValidationTranscript["edges"][number]>();
 	readonly #answered = new Set<PeerId>();
 	readonly #checked: PeerId[] = [];
-	/** Statements whose proofs a worker checks. */
+	/** Statements whose proofs a worker is checking. */
 	#unchecked: readonly ValidationStatement[] = [];
 	/** The members whose statement does not match their input, or that did not resend it. */
 	readonly #liars = new Set<PeerId>();
@@ -219,7 +219,7 @@ export class ValidationCoordinator {
 		};
 	}
 
-	/** Inputs that are to be summed. */
+	/** Returns the inputs that passed validation and will be summed. */
 	passed(): InputMeta[] {
 		const passed = this.#evaluation?.passed ?? [];
 		return this.#metas.filter(({ author }) => passed.includes(author));
@@ -230,7 +230,7 @@ function sorted<T extends { readonly author: PeerId }>(statements: ReadonlyMap<P
 	return [...statements.values()].sort((a, b) => (a.author < b.author ? -1 : 1));
 }
 
-/** The statements of mates that contradict a member's own, for it to answer. */
+/** Returns the mates' statements that contradict a member's own, so that the member can answer them. */
 function contradicting(
 	disputes: Evaluation["disputes"],
 	member: PeerId,

@@ -121,7 +121,7 @@ function exceedsBound(projections: Int32Array, rules: ValidationRules): boolean 
 	return squaresOf(projections) > limit || !isPossible(projections, rules);
 }
 
-/** Edges whose two ends state different masks, in order. */
+/** Returns the edges whose two ends report different masks, in order. */
 function contradictions(
 	sharing: Sharing,
 	stated: ReadonlyMap<PeerId, ValidationStatement>,
@@ -152,7 +152,7 @@ function inputProjections(
 			values[k] = (values[k] as number) + sign * value;
 	};
 	take(self, -1);
-	// The author added the mask where it sorts first, else subtracted it.
+	// The author added the mask if it sorts before the mate, and subtracted it otherwise.
 	for (const [mate, place] of matesOf(sharing, author))
 		take(mates[place] as Uint8Array, author < mate ? -1 : 1);
 	return Int32Array.from(values, (value) => centredResidue(value, modulusBits));

@@ -338,7 +338,7 @@ export class InputValidator {
 		return signsTask(scope, basis, [maskedSum], [...selfMaskKeys(masks), ...dropped]);
 	}
 
-	/** The outcome, from the answer to {@link openedTask}. */
+	/** Computes the outcome from the result of {@link openedTask}. */
 	outcome(
 		proposal: Proposal,
 		masks: MaskRemoval,

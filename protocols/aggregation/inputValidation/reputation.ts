@@ -26,7 +26,10 @@ export function isPossible(projections: Int32Array, { normBound }: Rules): boole
 	return last === undefined || Math.abs(last) <= (DIRECTION_LENGTH + DIRECTION_ROUNDING) * normBound;
 }
 
-/** Agreement of an input with the last aggregate, in [-1, 1]; undefined in a round without a direction. */
+/**
+ * Returns an input's alignment with the last aggregate, in [-1, 1], or undefined in a round without a
+ * direction.
+ */
 export function alignmentOf(projections: Int32Array, { normBound }: Rules): number | undefined {
 	const last = projections[SIGN_PROJECTIONS];
 	if (last === undefined) return undefined;

@@ -62,7 +62,7 @@ import { HeldShares } from "./heldShares.ts";
 const ONLY_NONCE = new Uint8Array(12);
 const MASK_WORK = "mask";
 
-/** Keys of masks that are added to an input, and of those taken away. */
+/** The keys of the masks that are added to an input and of those that are subtracted. */
 interface Masks {
 	readonly add: readonly Uint8Array[];
 	readonly subtract: readonly Uint8Array[];
@@ -102,21 +102,21 @@ export class Contributor {
 	#given: Uint32Array | MaskedInput | undefined;
 	/** The keys of the masks in y_u. */
 	#masks: Masks | undefined;
-	/** The coordinator confirmed the input: a survivor set without it is refused. */
+	/** Whether the coordinator has confirmed the input. If so, a survivor set without it is refused. */
 	acknowledged = false;
 
 	readonly #context: Context;
 	/** Whether the iteration is over. */
 	#retired = false;
 	#keys: Keys | undefined;
-	/** The coordinator asked for keys. */
+	/** Whether the coordinator has asked for keys. */
 	#called = false;
 	/** In buffered rounds, the model version of the pending contribution. */
 	#version: number | undefined;
 	#roster: Roster | undefined;
 	#selfSeed: Uint8Array | undefined;
 	#bundle: MessageOf<"bundle"> | undefined;
-	/** Until complaints are over. */
+	/** This node's own sharing, kept until the complaints are over. */
 	#dealt: DealtSharing | undefined;
 	/** The decryption key for each dealer's share, until that share arrives. */
 	readonly #openingKeys = new Map<PeerId, Uint8Array>();
@@ -137,13 +137,15 @@ export class Contributor {
 		this.#held = new HeldShares(context.graph.holdersOf(context.self).length);
 	}
 
-	/** Whether the session counts on this node: it may contribute, and in a buffered round it is on the roster. */
+	/**
+	 * Whether the session expects this node: it may contribute and, in a buffered round, it is on the roster.
+	 */
 	get invited(): boolean {
 		const { selected, self, config } = this.#context;
 		return selected.includes(self) && (config.buffer === undefined || this.#roster !== undefined);
 	}
 
-	/** The roster this node was shown, by its root. */
+	/** The root of the roster that this node was shown. */
 	get rosterRoot(): Uint8Array | undefined {
 		return this.#roster?.rosterRoot;
 	}
@@ -215,7 +217,7 @@ export class Contributor {
 		this.#sendKeys(out);
 	}
 
-	/** Buffered rounds: a contribution is ready; joins as soon as the session is open. */
+	/** Buffered rounds: marks a contribution as ready, and joins as soon as the session is open. */
 	offer(version: number, out: Outbox): void {
 		this.#version = version;
 		if (this.#called) this.#sendKeys(out);
@@ -241,7 +243,7 @@ export class Contributor {
 		out.send(coordinator, { kind: "keys", advert: this.#keys.advert });
 	}
 
-	/** Checks the roster; shares this node's secrets among it. */
+	/** Checks the roster and shares this node's secrets among its members. */
 	share(message: MessageOf<"roster">, out: Outbox): void {
 		const { config, sidPre, coordinator, headers, members } = this.#context;
 		const { header } = message;
@@ -277,7 +279,7 @@ export class Contributor {
 			);
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;
-			// The coordinator checks every advert before it passes it on, so a bad one is its fault.
+			// The coordinator checks every advert before forwarding it, so it is to blame for a bad one.
 			out.fault(coordinator, "bad_roster", `${coordinator} sent a bad roster. ${error.message}`);
 		}
 		return undefined;
@@ -501,7 +503,7 @@ export class Contributor {
 		out.send(coordinator, { kind: "openShares", opened: [...this.#opened.values()] });
 	}
 
-	/** Accepts U2 if this node can hold a share of everyone in it, and asks the owner for the input. */
+	/** Accepts U2 if this node can hold a share of every member in it, and asks the caller for the input. */
 	acceptShareSet(message: MessageOf<"shareSet">, out: Outbox): void {
 		const { config, sidPre, coordinator, headers, members, graph } = this.#context;
 		const { header } = message;
@@ -676,7 +678,7 @@ function sharingClaim(roster: Roster, { author, root, response, seedCommitment }
 	};
 }
 
-/** The share a dealer opened for a holder, if it is signed and sound. */
+/** Returns the share that a dealer opened for a holder, if it is signed and valid. */
 export function soundOpenedShare(
 	roster: Roster,
 	bundle: Bundle,

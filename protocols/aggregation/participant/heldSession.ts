@@ -17,11 +17,11 @@ import type { Context } from "../runtime/context.ts";
 import { decodeMessage, encodeMessage, type MessageOf } from "../wire/messages.ts";
 import { sessionId } from "../wire/sessionId.ts";
 
-/** A member's own part in a session. */
+/** A member's own secrets in a session. */
 export interface HeldSecrets {
-	/** Its view of the session. */
+	/** The member's view of the session. */
 	readonly sharing: Sharing;
-	/** Removes its own mask; absent where it holds shares of others only. */
+	/** The seed that removes the member's own mask. Absent if the member only holds shares of others. */
 	readonly selfSeed: Uint8Array | undefined;
 	/** Towards each mate. */
 	readonly pairSeeds: ReadonlyMap<PeerId, Uint8Array>;
@@ -53,7 +53,7 @@ const secretsSchema = z.strictObject({
 	members: anyBytes,
 	cohort: anyBytes,
 	shareSetHash: hashBytes,
-	/** A message of the session with the adverts and sharings around the member. */
+	/** A session message with the adverts and sharings of the member's neighborhood. */
 	records: anyBytes,
 	selfSeed: hashBytes.optional(),
 	pairSeeds: z.array(z.strictObject({ mate: peerId, seed: hashBytes })),

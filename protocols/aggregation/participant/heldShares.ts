@@ -10,17 +10,17 @@ import type { PeerId } from "../../contract.ts";
 const PROOF_AT = SHARE_BYTES + SHARE_SALT_BYTES;
 
 export class HeldShares {
-	/** Share, salt and proof of one dealer after the other. */
+	/** The share, salt and proof of each dealer, concatenated. */
 	readonly #bytes: Uint8Array;
 	readonly #rows = new Map<PeerId, { readonly index: number; readonly at: number; readonly end: number }>();
 	#end = 0;
 
-	/** @param dealers how many there can be */
+	/** @param dealers the maximum number of dealers */
 	constructor(dealers: number) {
 		this.#bytes = new Uint8Array(dealers * (PROOF_AT + MAX_PROOF_BYTES));
 	}
 
-	/** Copies a dealer's share, unless it is here: only one verifies. */
+	/** Copies a dealer's share unless one is already stored. Only one share per dealer can verify. */
 	keep(dealer: PeerId, { index, share, salt, proof }: DealtShare): void {
 		if (this.has(dealer)) return;
 		const at = this.#end;
@@ -35,7 +35,7 @@ export class HeldShares {
 		return this.#rows.has(dealer);
 	}
 
-	/** Views, which are not to be changed. */
+	/** Returns a dealer's share as views, which must not be modified. */
 	get(dealer: PeerId): DealtShare | undefined {
 		const row = this.#rows.get(dealer);
 		if (row === undefined) return undefined;

@@ -21,7 +21,7 @@ export class Holder {
 	readonly #voter: Voter;
 	/** The hash of the only proposal whose secrets may ever be revealed. */
 	#decided: Uint8Array | undefined;
-	/** The session of the decided proposal as this node saw it, once it is known to be the same. */
+	/** This node's view of the decided proposal's session, once it is known to be the same session. */
 	#sharing: Sharing | undefined;
 	#reveal: Reveal | undefined;
 
@@ -59,7 +59,7 @@ export class Holder {
 		return { proposal: proposed.proposal, sharing };
 	}
 
-	/** Opens this node's own seed, as a survivor, and its shares of those that dropped out. */
+	/** Reveals this node's own seed, if it is a survivor, and its shares of the members that dropped out. */
 	reveal(hash: Uint8Array, to: PeerId, out: Outbox): void {
 		const openable = this.#openable(hash);
 		const { selfSeed: seed } = this.#contributor;
@@ -100,7 +100,7 @@ export class Holder {
 		});
 	}
 
-	/** Opens the seeds towards dropped members whose mask key cannot be reconstructed. */
+	/** Reveals the seeds of the edges to dropped members whose mask key cannot be reconstructed. */
 	openEdges({ proposalHash, targets }: MessageOf<"edgeRequest">, from: PeerId, out: Outbox): void {
 		const openable = this.#openable(proposalHash);
 		if (openable === undefined) return;

@@ -178,7 +178,7 @@ export class Participant {
 		else this.contributor.completed(result, out);
 	}
 
-	/** This node cannot get the sum for the time being. */
+	/** Reports that this node cannot obtain the sum for now. */
 	fail(why: string, out: Outbox): void {
 		const message = `This node cannot unmask the decided sum: ${why}. Other members may still be able to.`;
 		out.output({ kind: "failed", error: new AlthingError("aggregation.lost_sum", message) });

@@ -37,7 +37,7 @@ export class Unmasker {
 	#decided: Uint8Array | undefined;
 	/** Waits for the masked sum, or for the proofs to be checked. */
 	#waiting: Received | undefined;
-	/** Masks of the opening that is worked on, and the sum once it is unmasked. */
+	/** The masks of the opening being processed, and the sum once it is unmasked. */
 	#working:
 		| { readonly encoded: Uint8Array; readonly masks: MaskRemoval; readonly sum?: Uint32Array }
 		| undefined;

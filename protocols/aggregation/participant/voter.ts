@@ -15,7 +15,7 @@ import { encodeHeld, type HeldPart, type HeldSession } from "./heldSession.ts";
 
 export const PROJECT_WORK = "project:";
 
-/** Distinct proposals kept; an honest coordinator makes one. */
+/** The number of distinct proposals kept. An honest coordinator makes only one. */
 const MAX_PROPOSALS = 4;
 
 export class Voter {
@@ -33,7 +33,7 @@ export class Voter {
 	readonly #projections = new Map<string, Projection>();
 	/** The session's records, if this node is outside the roster. */
 	#shown: ShownSession | undefined;
-	/** Hash of the acceptable proposal whose survivors' public parts are not all here. */
+	/** The hash of an acceptable proposal for which some survivors' public parts have not arrived yet. */
 	#waitingForParts: Uint8Array | undefined;
 	/** The proposal that cannot be judged yet: its proofs are being checked. */
 	#waitingForProofs:
@@ -76,8 +76,8 @@ export class Voter {
 	}
 
 	/**
-	 * A proposal that was decided on, with the signed metas around this node.
-	 * @returns what is wrong, or undefined
+	 * Records a decided proposal, with the signed metas of this node's neighborhood.
+	 * @returns the flaw, or undefined
 	 */
 	learn(proposed: Proposed, evidence: Evidence): string | undefined {
 		const key = toHex(proposalHash(this.#context.sidPre, proposed.proposal));
@@ -159,7 +159,7 @@ export class Voter {
 		this.#acceptWhenComplete(hash, out);
 	}
 
-	/** A public part arrived: the proposal that waited for it may be complete. */
+	/** Handles the arrival of a public part, which may complete the proposal that was waiting for it. */
 	partArrived(out: Outbox): void {
 		const unjudged = this.#waitingForProofs;
 		if (unjudged !== undefined && this.#validator.holdsAll(unjudged.message.proposed.proposal))
@@ -236,7 +236,7 @@ export class Voter {
 		out.send(this.#context.coordinator, { kind: "judged", proposalHash: hash, holds, projection });
 	}
 
-	/** A projection is ready. */
+	/** Handles a finished projection. */
 	completed(hash: Uint8Array, result: AggregationTaskResult, out: Outbox): void {
 		if (result.kind !== "project") return;
 		const projection = signStatement<Projection>(this.#context.config.self, {

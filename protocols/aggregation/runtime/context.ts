@@ -13,7 +13,7 @@ export class Context {
 	readonly config: AggregationConfig;
 	readonly sidPre: Uint8Array;
 	readonly headers = new HeaderLog();
-	/** Parts of inputs that are not masked. */
+	/** The unmasked parts of the inputs. */
 	readonly parts: PublicParts;
 	/** The masking graph over the eligible members. */
 	readonly graph: CohortGraph;
@@ -35,7 +35,7 @@ export class Context {
 		return this.config.self.peer;
 	}
 
-	/** Those among `peers` whose answer is worth waiting for. */
+	/** Returns the members of `peers` whose answer is worth waiting for. */
 	awaited(peers: readonly PeerId[]): PeerId[] {
 		if (this.unreachable.size === 0) return [...peers];
 		return peers.filter((peer) => !this.unreachable.has(peer));

@@ -34,7 +34,7 @@ export interface Phase {
 	readonly timeoutMs?: number | undefined;
 	/** Returns the members that have not replied. */
 	missing(): readonly PeerId[];
-	/** @param again the member was asked before */
+	/** @param again whether the member has been asked before */
 	ask(peer: PeerId, again: boolean, out: Outbox): void;
 	/** Sends any further messages at the start and on each retransmission. */
 	prompt?(again: boolean, out: Outbox): void;

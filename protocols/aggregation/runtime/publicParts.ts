@@ -81,13 +81,13 @@ export class PublicParts {
 		return true;
 	}
 
-	/** The part that was signed for, if it is here. */
+	/** Returns the part that matches a signed claim, if it has arrived. */
 	partOf({ author, hash }: PartClaim): Uint8Array | undefined {
 		const sent = this.#sent.get(author);
 		return sent !== undefined && equalBytes(sent.hash, hash) ? sent.part : this.#fetched.get(toHex(hash));
 	}
 
-	/** True when nothing that was signed for is missing. */
+	/** Whether the parts of all these signed claims have arrived. */
 	holds(claims: readonly PartClaim[]): boolean {
 		return claims.every((claim) => this.partOf(claim) !== undefined);
 	}

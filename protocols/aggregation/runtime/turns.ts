@@ -33,7 +33,7 @@ export class Turns {
 		return [...silent, ...this.next(missing)];
 	}
 
-	/** True while some of them were never asked. */
+	/** Whether some of the missing members have not been asked yet. */
 	isOpen(missing: readonly PeerId[]): boolean {
 		return missing.some((peer) => !this.#asked.has(peer));
 	}

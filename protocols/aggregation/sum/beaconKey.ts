@@ -11,14 +11,18 @@ export interface BeaconKeyOptions {
 	readonly electorate: Electorate;
 	/** The federation's beacon key, if these members include enough of its holders to use it. */
 	readonly beaconKey?: ((members: ReadonlySet<PeerId>) => Uint8Array | undefined) | undefined;
-	/** Whether the federation's first key is so new that an honest leader may not know it yet. Never, where absent. */
+	/**
+	 * Whether the federation's first key is so new that an honest leader may not know it yet. Defaults to
+	 * false.
+	 */
 	readonly isKeyNew?: (() => boolean) | undefined;
 }
 
 /**
- * The key that this member names as a leader and expects as a voter; undefined where the step has none.
+ * Returns the key that this member names as a leader and expects as a voter, or undefined if the step has
+ * none.
  *
- * Corrupt members could disconnect to be rid of the key, so connections count only where none is assumed.
+ * Corrupt members could disconnect to avoid the key, so connectivity counts only if no corruption is assumed.
  */
 export function expectedKey(
 	{ electorate, beaconKey }: BeaconKeyOptions,
@@ -38,7 +42,10 @@ export function isAcceptableKey(
 	return known !== undefined && equalBytes(named, known);
 }
 
-/** Whether the step needs the key and too few of its holders are connected: a sum would be paid for and have no beacon. */
+/**
+ * Whether the step needs the key but too few of its holders are connected. A sum would then be charged for
+ * and have no beacon.
+ */
 export function lacksKeyHolders(options: BeaconKeyOptions, linked: ReadonlySet<PeerId>): boolean {
 	return options.beaconKey?.(linked) === undefined && expectedKey(options, linked) !== undefined;
 }

@@ -54,7 +54,10 @@ export interface SecureSumOptions extends Omit<SumDecisionOptions, "isLast"> {
 }
 
 export type SumOutput =
-	/** The session of an iteration asks for this member's vector: charge for it, then {@link SecureSum.provideInput}. */
+	/**
+	 * The session of an iteration requests this member's vector. Charge the budget, then call
+	 * {@link SecureSum.provideInput}.
+	 */
 	| (Extract<AggregationOutput, { kind: "input_wanted" }> & { readonly iteration: number })
 	| (Extract<AggregationOutput, { kind: "phase" }> & { readonly iteration: number })
 	/** An iteration failed. Its sum is never unmasked, unless a later leader gets it decided. */
@@ -85,12 +88,12 @@ export interface RoundSum
 	readonly value: SumValue | undefined;
 	/** The members whose inputs are in the decided sum, if this member has seen the list. */
 	readonly survivors: readonly PeerId[] | undefined;
-	/** Iteration whose session has this member's input, if it is in the decided sum. */
+	/** The iteration whose session has this member's input, if that input is in the decided sum. */
 	readonly opened: number | undefined;
 	readonly wait: Wait;
 	/** This member's write-ahead records for the slot, including those from before a restart. */
 	readonly written: Pick<SecureSumOptions, "records" | "held">;
-	/** Whether this member's input to an iteration may still be of use. */
+	/** Whether this member's input to an iteration can still be used. */
 	isOpen(iteration: number): boolean;
 	/** Sets the hash of the state that this step starts from, and begins participating. */
 	startFrom(from: Uint8Array, nowMs: number): RoundEffects;
@@ -110,7 +113,7 @@ export interface RoundSum
 	 * buffered round this withdraws the offer, so that the member does not occupy a seat in later iterations.
 	 */
 	absent(iteration: number, nowMs: number): RoundEffects;
-	/** Buffered rounds: a contribution, trained from this version, waits to be taken. */
+	/** Buffered rounds: offers a contribution that was trained from this model version. */
 	offer(version: number, nowMs: number): RoundEffects;
 	connectivity(peer: PeerId, connected: boolean, nowMs: number): RoundEffects;
 	/** Stops revealing secrets for this step. */
@@ -127,20 +130,20 @@ export class SecureSum implements RoundSum {
 	/** This member's proposals as leader. */
 	readonly #proposed = new Map<number, NamedSum>();
 	readonly #confirmed = new Set<number>();
-	/** Calls to an iteration that this member has not reached yet. */
+	/** Invitations to iterations that this member has not reached yet. */
 	readonly #early = new Map<PeerId, { readonly iteration: number; readonly message: AggregationMessage }>();
 	#from: Uint8Array | undefined;
-	/** This member's contribution that is ready, in a buffered round. */
+	/** The model version of this member's ready contribution, in a buffered round. */
 	#offered: number | undefined;
 	/** In buffered rounds, the idle seats that coordinators have reported so far. */
 	readonly #idleSeats = new Map<PeerId, number>();
-	/** Pairs of another coordinator and a member that it reported, which count once. */
+	/** The (other coordinator, reported member) pairs seen so far. Each pair counts once. */
 	readonly #reported = new Set<string>();
 	#stoodIn = 0;
 	#gaveUp = -1;
 	#nowMs = 0;
 	#announced = false;
-	/** The session of the decided sum knows that it may open it. */
+	/** Whether the session of the decided sum has been notified that it may open the sum. */
 	#opening = false;
 	#decidedMs = 0;
 
@@ -310,12 +313,13 @@ export class SecureSum implements RoundSum {
 
 	// --- sessions -----------------------------------------------------------------------------
 
-	/** Leading a free iteration, this member opens its session when enough others are connected. */
+	/** Opens this member's session if it leads a free iteration and enough other members are connected. */
 	#maybeOpen(out: Collector): void {
 		const { iteration } = this;
 		const { rulesOf, timing = DEFAULT_TIMING } = this.#options;
 		if (rulesOf === undefined || !this.#decision.isWanted || this.#sessions.has(iteration)) return;
-		// The session was lost in a restart. A second roster for its iteration would prove this member an equivocator.
+		// The session was lost in a restart. Signing a second roster for the same iteration would be provable
+		// equivocation.
 		if (this.#decision.records.some(({ coordinated }) => coordinated === iteration)) {
 			this.#giveUp(out, iteration, "its leader restarted");
 			return;
@@ -347,7 +351,7 @@ export class SecureSum implements RoundSum {
 		const config = this.#configOf(rulesOf(iteration), iteration, this.#from as Uint8Array);
 		const session = new AggregationSession({ ...config, held });
 		this.#sessions.set(iteration, session);
-		// A new session knows of no link that is down.
+		// A new session does not know which links are down.
 		const { alive } = this.#decision;
 		for (const peer of config.electorate.members)
 			if (!alive.has(peer) && peer !== config.self.peer) session.connectivity(peer, false);
@@ -518,7 +522,7 @@ export class SecureSum implements RoundSum {
 		const decided = this.#decision.certificate?.statement.iteration;
 		if (session === undefined || sum === undefined || decided === undefined || session.ended) return;
 		const { self, leaderOf, electorate, rulesOf } = this.#options;
-		// A leader that is gone is not waited for.
+		// Do not wait for leaders that are gone.
 		let before = 0;
 		for (let next = 0; leaderOf(decided + next) !== self.peer && next < electorate.members.length; next++)
 			if (this.#decision.alive.has(leaderOf(decided + next))) before++;

@@ -26,7 +26,7 @@ import { isWellFormed, type SumValue, valueHash } from "./sumValue.ts";
 export interface LeaderTiming {
 	/** The interval between the leader's heartbeats. */
 	readonly heartbeatMs: number;
-	/** Silence after which a member suspects the leader. */
+	/** How long the leader may be silent before a member suspects it. */
 	readonly suspicionMs: number;
 	/** A live leader that makes no progress for this long is suspected too. */
 	readonly stallMs: number;
@@ -36,7 +36,7 @@ export const DEFAULT_TIMING: LeaderTiming = { heartbeatMs: 1000, suspicionMs: 30
 
 /** The time that a leader waits for an inherited notarized value to be decided. */
 const PAUSE_MS = 1000;
-/** Values whose contents travel with one message. */
+/** The maximum number of values whose contents are sent in one message. */
 const MAX_VALUES = 8;
 
 export type NamedSum = NonNullable<SumValue["sum"]>;
@@ -58,11 +58,13 @@ export interface Candidates {
 	isMute(iteration: number): boolean;
 }
 
-/** Members join between steps: a decision can name the generation of members that works on the steps after it. */
+/**
+ * Members join between steps. A decision can name the generation of members that runs the following steps.
+ */
 export interface Generations {
 	/** The generation that decides this step. */
 	readonly present: number;
-	/** The last generation that this member knows, with all those before it. */
+	/** Returns the latest generation that this member knows, along with all earlier ones. */
 	readonly latest: () => number;
 }
 
@@ -213,7 +215,7 @@ export class SumDecision {
 		return decision.notarized === undefined || !this.#holds(this.#valueNamed(decision.notarized));
 	}
 
-	/** Whether contributions to an iteration may still be of use. */
+	/** Whether contributions to an iteration can still be used. */
 	isOpen(iteration: number): boolean {
 		if (iteration !== this.iteration || this.#withoutSum(iteration) !== undefined) return false;
 		return this.#decision.certificate === undefined && this.#decision.isFree;
@@ -246,12 +248,12 @@ export class SumDecision {
 		return !this.#options.isLast && lacksKeyHolders(this.#options, this.#alive);
 	}
 
-	/** Names a sum that starts from where this member does. */
+	/** Returns the value for a sum that has the same starting point as this member. */
 	valueOf(sum: NamedSum): SumValue {
 		return { from: this.#from as Uint8Array, sum };
 	}
 
-	/** A value that this member can stand for. */
+	/** Records a value that this member can vouch for. */
 	learn(value: SumValue): void {
 		this.#values.set(toHex(valueHash(value)), value);
 	}
@@ -294,7 +296,7 @@ export class SumDecision {
 		this.#received = new Map();
 	}
 
-	/** Any message of the leader is a sign of life. */
+	/** Treats any message from the leader as a sign of life. */
 	heard(from: PeerId): void {
 		if (from === this.leader) this.#heardMs = this.#nowMs;
 	}
@@ -330,7 +332,7 @@ export class SumDecision {
 		}
 	}
 
-	/** There is a sum to be made, and too few are connected for it. */
+	/** Whether a sum is due but too few members are connected to compute it. */
 	get #isShort(): boolean {
 		const { iteration } = this;
 		if (!this.isFree) return false;
@@ -345,7 +347,7 @@ export class SumDecision {
 		this.#pace.wake(this.#nowMs);
 	}
 
-	/** The leader, this member, gives the iteration up. */
+	/** Skips the iteration that this member leads. */
 	skip(out: Collector): void {
 		this.#decision.skip(this.#sink(out));
 	}

@@ -4,7 +4,7 @@ import { type DecisionMessage, decisionMessageSchema, keptSchema } from "../../d
 import { bytesUpTo } from "../../wire.ts";
 import { type SumValue, sumValueSchema } from "./sumValue.ts";
 
-/** Largest body of one message of a session. */
+/** The maximum body size of a session message. */
 const MAX_SESSION_BYTES = 900 * 1024;
 const iteration = z.int().min(0).max(1_000_000);
 
@@ -15,7 +15,7 @@ const messages = [
 		message: decisionMessageSchema,
 		values: z.array(sumValueSchema).max(8),
 	}),
-	/** A message of the session of one iteration; its payload travels beside it. */
+	/** A message of one iteration's session. Its payload is sent alongside it. */
 	z.strictObject({ kind: z.literal("session"), iteration, body: bytesUpTo(MAX_SESSION_BYTES) }),
 	/** The leader lives. */
 	z.strictObject({ kind: z.literal("heartbeat"), iteration }),
@@ -47,7 +47,7 @@ export const sumRecordSchema = z.strictObject({
 	values: z.array(sumValueSchema),
 	/** The iteration whose session's secrets are stored beside the record (heldSession.ts). */
 	held: iteration.optional(),
-	/** The iteration in which this member, coordinating, signed a roster. */
+	/** The iteration in which this member signed a roster as coordinator. */
 	coordinated: iteration.optional(),
 	/** Set if the record belongs to the consensus within a cohort of a tree. */
 	cohort: z.literal(true).optional(),

@@ -6,12 +6,12 @@ import { hashBytes } from "../../wire.ts";
 export const sumValueSchema = z.strictObject({
 	/** The hash of the starting state. Deciding the next sum certifies the previous outcome. */
 	from: hashBytes,
-	/** None in a step that is given up, and where there is nothing left to sum. */
+	/** Absent if the step is abandoned or nothing is left to sum. */
 	sum: z
 		.strictObject({
 			/** Iteration in whose session the inputs were collected. */
 			iteration: z.int().min(0).max(1_000_000),
-			/** Hash of its proposal (proposal.ts). */
+			/** The hash of the session's proposal (proposal.ts). */
 			proposalHash: hashBytes,
 		})
 		.optional(),
@@ -19,7 +19,10 @@ export const sumValueSchema = z.strictObject({
 	givenUp: z.int().min(0).max(1_000_000).optional(),
 	/** The membership generation for later steps. Absent if membership is unchanged. */
 	generation: z.int().min(1).max(1024).optional(),
-	/** The federation's key that gives the step's beacon (decision 006); without one the members' opened seeds do. */
+	/**
+	 * The federation key that produces the step's beacon (decision 006). Without a key, the beacon comes from
+	 * the members' opened seeds.
+	 */
 	beaconKey: hashBytes.optional(),
 });
 
@@ -34,7 +37,10 @@ export function valueHash({ from, sum, givenUp, generation, beaconKey }: SumValu
 	return hashFields("althing/step/1", from, sum.iteration, sum.proposalHash, ...next, ...key);
 }
 
-/** Whether a value has no field that its hash leaves out: any member could add one to a value that others voted for. */
+/**
+ * Whether the value's hash covers all of its fields. Otherwise any member could add a field to a value that
+ * others voted for.
+ */
 export function isWellFormed({ sum, givenUp, generation, beaconKey }: SumValue): boolean {
 	if (givenUp !== undefined) return sum === undefined && generation === undefined;
 	return sum !== undefined || (generation === undefined && beaconKey === undefined);

@@ -18,7 +18,7 @@ import type { PeerId } from "../../contract.ts";
 
 const CLASS_RATIO = 1.1;
 
-/** The bound of a class, 0 for the round's own. */
+/** Returns the norm bound of a length class. Class 0 has the round's own bound. */
 export function boundOfClass(normBound: number, lengthClass: number): number {
 	let bound = normBound;
 	for (let i = 0; i < lengthClass; i++) bound /= CLASS_RATIO;
@@ -99,7 +99,7 @@ export function verifyNorms(
 	return [...verifyNorms(ring, statements.slice(0, half)), ...verifyNorms(ring, statements.slice(half))];
 }
 
-/** The class whose bound is just above the length that the squares of the projections suggest. */
+/** Returns the class whose bound is just above the norm estimated from the squared projections. */
 function classOf(squares: number, normBound: number, classes: number): number {
 	const length = Math.sqrt(squares / (SIGN_PROJECTIONS / 2));
 	let lengthClass = 0;

@@ -48,7 +48,7 @@ export type Rows =
 	  };
 
 export type VectorPiece =
-	/** The sum of parts of vectors, which are used up, and of masks. */
+	/** Adds up masks and parts of vectors. The parts are consumed. */
 	| (Part & {
 			readonly kind: "add";
 			readonly values?: Uint32Array | undefined;
@@ -67,10 +67,10 @@ export type VectorPiece =
 			readonly rows: Rows;
 			readonly packed: readonly Uint8Array[];
 			readonly keys: readonly Uint8Array[];
-			/** The first of the coordinates, where not all are projected. */
+			/** The number of leading coordinates to project, if not all of them. */
 			readonly coordinates: number;
 	  })
-	/** Hashes a whole packed vector, which is moved there and back. */
+	/** Hashes a whole packed vector, which is transferred to the worker and back. */
 	| { readonly kind: "digest"; readonly packed: Uint8Array }
 	/** Commits to projections of masks. */
 	| {

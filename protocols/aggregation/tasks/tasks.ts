@@ -32,7 +32,7 @@ interface Ring {
 	readonly modulusBits: ModulusBits;
 }
 
-/** The masks that are in a decided sum, by their seeds. */
+/** The seeds of the masks in a decided sum. */
 export interface MaskRemoval {
 	readonly sid: Uint8Array;
 	/** Self masks, which the survivors added. */
@@ -54,7 +54,7 @@ type CompareTask = Ring & {
 	readonly seed: Uint8Array;
 	/** Packed projections of the survivors. */
 	readonly projections: readonly Uint8Array[];
-	/** Packed masked inputs of survivors whose projection was false. */
+	/** The packed masked inputs of survivors whose projection was wrong. */
 	readonly inputs: readonly Uint8Array[];
 };
 
@@ -88,7 +88,7 @@ export type AggregationTask =
 			readonly add: readonly Uint8Array[];
 			readonly subtract: readonly Uint8Array[];
 	  })
-	/** The sum of packed vectors; added to the running sum in place, if there is one. */
+	/** Sums packed vectors. If there is a running sum, they are added to it in place. */
 	| (Ring & {
 			readonly kind: "sum";
 			readonly into?: Uint8Array | undefined;
@@ -98,7 +98,7 @@ export type AggregationTask =
 	  })
 	/** Hashes a packed vector, which is transferred and returned in another buffer. */
 	| (Ring & { readonly kind: "digest"; readonly packed: Uint8Array })
-	/** Projections of a packed vector. */
+	/** Projects a packed vector. */
 	| (Ring & { readonly kind: "project"; readonly packed: Uint8Array; readonly seed: Uint8Array })
 	| SignsTask
 	/** Projects a masked input and the masks in it, commits to the latter and proves the input's norm. */
@@ -115,7 +115,7 @@ export type AggregationTask =
 			/** The masks that were added to or subtracted from the input. */
 			readonly masks: readonly { readonly sign: 1 | -1; readonly key: Uint8Array }[];
 	  })
-	/** Checks proofs of norms. */
+	/** Verifies norm proofs. */
 	| (Ring & {
 			readonly kind: "verifyNorms";
 			readonly normBound: number;
@@ -138,7 +138,7 @@ export type AggregationTaskResult =
 			/** The commitments, in mask order. */
 			readonly commitments: readonly Uint8Array[];
 			readonly lengthClass: number;
-			/** Empty for an input that is too long. */
+			/** The proof. Empty if the input's norm is too large. */
 			readonly proof: Uint8Array;
 	  }
 	| { readonly kind: "normsVerified"; readonly hold: readonly boolean[] }
@@ -172,7 +172,7 @@ export async function aggregateInPieces(
 	return step.value;
 }
 
-/** The pieces of a task in turn, each answered with its result. */
+/** Yields the pieces of a task in turn, and receives the result of each. */
 function* stepsOf(task: AggregationTask): Steps<AggregationTaskResult> {
 	const { length, modulusBits } = task;
 	switch (task.kind) {
@@ -265,7 +265,7 @@ function answer<Kind extends PieceResult["kind"]>(
 	return result as Extract<PieceResult, { kind: Kind }>;
 }
 
-/** Writes the sum that a piece makes to its place. */
+/** Writes a piece's sum to its offset in the total. */
 function* addTo(total: Uint8Array, piece: Extract<VectorPiece, { kind: "add" }>): Steps<void> {
 	const { packed } = answer(yield piece, "packed");
 	total.set(packed, (piece.first * piece.modulusBits) / 8);
@@ -278,7 +278,7 @@ function* digest(whole: Uint8Array): Steps<{ readonly packed: Uint8Array; readon
 	return { packed, hash };
 }
 
-/** Projections of vectors, or of their first coordinates, and of the masks that keys expand to. */
+/** Projects vectors (or their leading coordinates) and the masks expanded from keys. */
 function* project(
 	ring: Ring,
 	rows: Rows,
@@ -361,7 +361,7 @@ function* unmask(task: UnmaskTask): Steps<Uint32Array> {
 	requirePacked(packed, modulusBits, length);
 	const add: Uint8Array[] = [];
 	const subtract = selfMaskKeys(masks);
-	// The survivor added PRG(s) when it sorts first, else subtracted it.
+	// The survivor added PRG(s) if it sorts first, and subtracted it otherwise.
 	for (const { survivor, gone, key } of droppedMaskKeys(masks)) (survivor < gone ? subtract : add).push(key);
 	const sum = new Uint32Array(length);
 	for (const part of partsOf(task, 1)) {
@@ -381,7 +381,7 @@ export function selfMaskKeys({ sid, selfSeeds }: MaskRemoval): Uint8Array[] {
 	return selfMaskKeysOf(sid, selfSeeds);
 }
 
-/** Keys of the survivors' masks towards members that dropped out. */
+/** Yields the keys of the masks between survivors and dropped members. */
 export function* droppedMaskKeys({
 	sid,
 	edges,

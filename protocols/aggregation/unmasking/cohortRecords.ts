@@ -63,8 +63,9 @@ export class CohortRecords {
 	}
 
 	/**
-	 * Whether the adverts and sharings that others sent are those of the decided trees; they are asked for again if not.
-	 * A member may have signed others too, against which its honest holders' shares would look false.
+	 * Whether the adverts and sharings received from others match the decided trees. If not, they are requested
+	 * again. A member may also have signed different ones, against which its honest holders' shares would look
+	 * invalid.
 	 */
 	#areDecided(): boolean {
 		const { graph } = this.#context;

@@ -227,7 +227,8 @@ class RevealPhase implements Phase {
 			const brief = { kind: "opening" as const, proposalHash };
 			return new SpreadPhase(this.#collected, brief, encoded);
 		}
-		// A survivor that colludes with a dropped dealer keeps their edge closed: after one phase the dealer is convicted.
+		// A survivor that colludes with a dropped dealer withholds their edge's seed, so the dealer is convicted
+		// after one phase.
 		const conviction =
 			this.#secrets.conviction ?? (waited.timeouts > 0 ? this.#secrets.convictionOfDropped : undefined);
 		if (conviction !== undefined)

@@ -63,7 +63,10 @@ export function listingOf({ graph, members, adverts }: Roster, member: PeerId): 
 	return { advert, members: encodeMembers(graph.members, members), root, proof: [...proof] };
 }
 
-/** A signature is not enough: an honest member that restarted has signed other keys for the same session. */
+/**
+ * A signature is not enough, because an honest member that restarted has signed different keys for the same
+ * session.
+ */
 function isListed(graph: CohortGraph, { rosterRoot }: Proposal, dealer: PeerId, listed: Listed): boolean {
 	const { advert, members, root } = listed;
 	if (advert.author !== dealer || !equalBytes(rosterRootOf(members, root), rosterRoot)) return false;

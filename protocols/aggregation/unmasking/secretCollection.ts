@@ -18,16 +18,19 @@ export class SecretCollection {
 	readonly #dropped: ReadonlySet<PeerId>;
 	readonly #seeds = new Map<PeerId, Uint8Array>();
 	readonly #maskSecrets = new Map<PeerId, Uint8Array>();
-	/** Dropped members that shared another mask key than they advertised, with the proof: their edges are asked for. */
+	/**
+	 * Dropped members that shared a different mask key than they advertised, each with the proof. Their edge
+	 * seeds are requested instead.
+	 */
 	readonly #wrongSecrets = new Map<PeerId, Conviction>();
-	/** Seeds of edges to those, by dropped member and survivor. */
+	/** The seeds of the edges to those members, by dropped member and survivor. */
 	readonly #edges = new Map<PeerId, Map<PeerId, Uint8Array>>();
 	/** Verified parts of shares, by target and holder index. */
 	readonly #parts = new Map<PeerId, Map<number, OpenedPartMessage>>();
 	readonly #silent: Set<PeerId>;
 	#conviction: Conviction | undefined;
 
-	/** @param sharing with the adverts and bundles of the whole cohort */
+	/** @param sharing must include the adverts and bundles of the whole cohort */
 	constructor({ proposal, origin }: Proposed, sharing: Sharing) {
 		this.#proposalHash = origin.proposalHash;
 		this.#sharing = sharing;

@@ -27,7 +27,7 @@ import { MAX_COHORT, MAX_NEIGHBOURS } from "../wire/limits.ts";
 import { type Bundle, bundleSchema, type Proposal } from "../wire/messages.ts";
 import { edgeTag, seedCommitment, sessionId } from "../wire/sessionId.ts";
 
-/** The masks of a dropped member: its mask secret, or the seeds of its edges to survivors. */
+/** The secrets behind a dropped member's masks: its mask secret, or the seeds of its edges to survivors. */
 type DroppedSecrets =
 	| { readonly maskSecret: Uint8Array }
 	| { readonly edges: readonly { readonly peer: PeerId; readonly seed: Uint8Array }[] };
@@ -35,7 +35,7 @@ type DroppedSecrets =
 export interface UnmaskingSecrets {
 	/** Self seeds of the survivors, sorted. */
 	readonly seeds: readonly Uint8Array[];
-	/** For each of U2, sorted, the rest of its leaf in the tree of sharings. */
+	/** For each member of U2, in sorted order, the rest of its leaf in the tree of sharings. */
 	readonly rests: readonly Uint8Array[];
 	/**
 	 * For each dropped member, in sorted order, its seed commitment and its masks. The seed is not revealed.

@@ -3,11 +3,17 @@
  * of many members in one process can share the results, and must say so with its measurements.
  */
 export interface PublicComputations {
-	/** The result of `compute`, which must follow from `kind` and `inputs()` alone and must not be changed. */
+	/**
+	 * Returns the result of `compute`, which must depend only on `kind` and `inputs()`. The result must not be
+	 * modified.
+	 */
 	once<T>(kind: PublicComputation, inputs: () => readonly Uint8Array[], compute: () => T): T;
 }
 
-/** `statement`: decoded and its shape checked. `certificate`: its signatures. `opening`: every secret in it. */
+/**
+ * The kinds of computation: `statement` decodes a statement and checks its shape, `certificate` verifies a
+ * certificate's signatures, and `opening` verifies every secret in an opening.
+ */
 export type PublicComputation = "statement" | "certificate" | "opening";
 
 /** The default, which caches nothing. */

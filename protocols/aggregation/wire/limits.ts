@@ -5,7 +5,7 @@ import { MAX_ELECTORATE } from "../../decision/index.ts";
 export const MAX_COHORT = MAX_ELECTORATE;
 /** Up to this size the graph is complete, so its guarantees are not probabilistic. */
 export const MAX_COMPLETE_COHORT = 128;
-/** Share holders or masked mates of one member. */
+/** The maximum number of share holders or masked mates of one member. */
 export const MAX_NEIGHBOURS = 512;
 /**
  * The number of bounds that a norm proof can be for: the round's bound and seven tighter ones, down to about half of it.

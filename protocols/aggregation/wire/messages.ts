@@ -19,7 +19,7 @@ import { OWN_COMPUTATIONS, type PublicComputations } from "./computations.ts";
 import { LENGTH_CLASSES, MAX_COHORT, MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "./limits.ts";
 import { canonical, carried } from "./statements.ts";
 
-/** The largest encoded message; vectors travel beside it as blobs. */
+/** The maximum size of an encoded message. Vectors are sent alongside it as blobs. */
 export const MAX_MESSAGE_BYTES = 1024 * 1024;
 
 const bytesUpTo = (limit: number) =>
@@ -62,7 +62,7 @@ export const bundleSchema = signed("bundle", {
 	root: hash,
 	seedCommitment: hash,
 	response: bytesUpTo(16 * MAX_HOLDERS),
-	/** 16 bytes for each of its mates, in the graph's order: shows that both ends hold one seed. */
+	/** A 16-byte tag for each mate, in the graph's order, which shows that both ends hold the same seed. */
 	edgeTags: bytesUpTo(16 * MAX_NEIGHBOURS),
 });
 /** Phase 1: the author could not verify its share of `dealer`. */
@@ -126,7 +126,7 @@ const screening = z.strictObject({
 	statements: perMember(screenStatement),
 	/** The members whose statement does not match their input. Only the proposer can check this. */
 	leftOut: perMember(peer),
-	/** Seeds of edges whose ends disagree, opened by an end that was shown the other's statement. */
+	/** The seeds of edges whose ends disagree, revealed by an end that was shown the other's statement. */
 	edges: z.array(z.strictObject({ low: peer, high: peer, seed: hash })).max(MAX_DISPUTES),
 });
 /** Phase 3: the proposer's signature, which attributes the proposal to it. */
@@ -145,7 +145,7 @@ const proposal = z.strictObject({
 	/** The member that summed the inputs and signs `origin`. */
 	proposer: peer,
 	rosterRoot: hash,
-	/** U2, and the root of the tree over its sharings: together the share set. */
+	/** U2 and the root of the tree over its sharings, which together form the share set. */
 	cohort: members,
 	shareTree: hash,
 	/**
@@ -180,7 +180,7 @@ const edgeSeeds = perNeighbour(z.strictObject({ peer, seed: hash }));
 const header = z.discriminatedUnion("kind", [rosterHeader, shareSetHeader, proposalHeader]);
 const proposed = z.strictObject({ proposal, origin: proposalHeader });
 
-/** Statements that are passed on travel as bytes (statements.ts); `computations` reads them. */
+/** Forwarded statements are sent as bytes (statements.ts), which `computations` decodes. */
 function messageSchema(computations: PublicComputations) {
 	const evidence = evidenceSchema(computations);
 	const carriedAdvert = carried<z.infer<typeof advert>>(advert, computations);
@@ -261,7 +261,7 @@ function messageSchema(computations: PublicComputations) {
 		z.strictObject({
 			kind: z.literal("judged"),
 			proposalHash: hash,
-			/** The author has its own secrets and its shares of others' on the disk. */
+			/** Whether the author has its own secrets and its shares of the others' secrets on disk. */
 			holds: z.boolean(),
 			projection: projection.optional(),
 		}),
@@ -281,7 +281,10 @@ function messageSchema(computations: PublicComputations) {
 			proposalHash: hash,
 			bundle: carriedBundle,
 			parts: z.array(openedPart).max(MAX_HOLDERS),
-			/** Where the secret is a dropped member's mask key: its advert, and that advert's place in the roster. */
+			/**
+			 * Present if the secret is a dropped member's mask key: the member's advert and its position in the
+			 * roster.
+			 */
 			listed: z.strictObject({ advert, members, root: hash, proof }).optional(),
 		}),
 		z.strictObject({ kind: z.literal("shareRequest"), proposalHash: hash, targets: perNeighbour(peer) }),
@@ -290,10 +293,15 @@ function messageSchema(computations: PublicComputations) {
 			sid: hash,
 			parts: z.array(openedPart).max(MAX_HOLDERS),
 		}),
-		/** Asks for seeds of edges to dropped members that shared another mask key than they advertised. */
+		/**
+		 * Requests the seeds of edges to dropped members that shared a different mask key than they advertised.
+		 */
 		z.strictObject({ kind: z.literal("edgeRequest"), proposalHash: hash, targets: perNeighbour(peer) }),
 		z.strictObject({ kind: z.literal("edgeReply"), sid: hash, edges: edgeSeeds }),
-		/** A dropped member's own seeds towards the survivors, where too few are left that hold shares of its mask key. */
+		/**
+		 * A dropped member's own seeds for its edges to survivors, sent when too few holders of its mask key
+		 * shares remain.
+		 */
 		z.strictObject({ kind: z.literal("ownEdges"), sid: hash, edges: edgeSeeds }),
 		/** Requests the adverts, sharings and signed inputs of members in the receiver's neighborhood. */
 		z.strictObject({ kind: z.literal("recordsRequest"), targets: perNeighbour(peer) }),
@@ -344,7 +352,7 @@ export type OpenedPartMessage = z.infer<typeof openedPart>;
 /** Caches encodings, so that a broadcast is encoded once. */
 const encodedMessages = new WeakMap<AggregationMessage, Uint8Array>();
 
-/** The message's bytes, which are not to be changed. */
+/** Returns the message's bytes, which must not be modified. */
 export function encodeMessage(message: AggregationMessage): Uint8Array {
 	const known = encodedMessages.get(message);
 	if (known !== undefined) return known;
@@ -367,7 +375,7 @@ export function decodeMessage(
 	return decodeMessageOf("aggregation", schema, encoded, MAX_MESSAGE_BYTES, "views");
 }
 
-/** The message with its carried statements as bytes. */
+/** Returns the message with its embedded statements encoded as bytes. */
 function wireForm(message: AggregationMessage): object {
 	switch (message.kind) {
 		case "keys":

@@ -30,7 +30,7 @@ export function sharingContext(sid: Uint8Array, dealer: PeerId): Uint8Array {
 	return hashFields(`${DOMAIN}/sharing`, sid, dealer);
 }
 
-/** {@link sharingContext} of each. */
+/** Returns the {@link sharingContext} of each dealer. */
 export function sharingContexts(sid: Uint8Array, dealers: readonly PeerId[]): Column {
 	return columnOf(
 		dealers.map((dealer) => sharingContext(sid, dealer)),
@@ -69,13 +69,13 @@ export function pairSeeds(
 	const derived = mates.map(({ peer, maskKey }) =>
 		deriveKey(agree(maskSecret, maskKey), sid, purposeOf("mask", own, peer)),
 	);
-	// In one buffer, they reach a worker thread as one copy.
+	// Use one buffer, so that the seeds reach a worker thread in a single copy.
 	const seeds = columnOf(derived, KEY_BYTES);
 	for (const seed of derived) seed.fill(0);
 	return new Map(mates.map(({ peer }, i) => [peer, rowOf(seeds, i)]));
 }
 
-/** The same at both ends. */
+/** Returns the key derivation label of a pair, which is the same at both ends. */
 function purposeOf(key: "mask" | "share", own: PeerId, other: PeerId): string {
 	return own < other ? `${DOMAIN} ${key} ${own} ${other}` : `${DOMAIN} ${key} ${other} ${own}`;
 }
@@ -115,7 +115,7 @@ export function edgeTag(sid: Uint8Array, seed: Uint8Array): Uint8Array {
 	return hashFields(`${DOMAIN}/edge`, sid, seed).slice(0, 16);
 }
 
-/** {@link edgeTag} of each. */
+/** Returns the {@link edgeTag} of each seed. */
 export function edgeTags(sid: Uint8Array, seeds: readonly Uint8Array[]): Column {
 	return columnOf(
 		seeds.map((seed) => edgeTag(sid, seed)),
@@ -125,12 +125,14 @@ export function edgeTags(sid: Uint8Array, seeds: readonly Uint8Array[]): Column 
 
 const SELF_MASK = `${DOMAIN} self mask`;
 
-/** AES-256 key of the mask expanded from a self seed, which is committed to and feeds the beacon besides. */
+/**
+ * Derives the AES-256 key of the mask from a self seed. The seed is also committed to and feeds the beacon.
+ */
 export function selfMaskKey(sid: Uint8Array, seed: Uint8Array): Uint8Array {
 	return deriveKey(seed, sid, SELF_MASK);
 }
 
-/** {@link selfMaskKey} of each seed of 32 bytes. */
+/** Returns the {@link selfMaskKey} of each 32-byte seed. */
 export function selfMaskKeysOf(sid: Uint8Array, seeds: readonly Uint8Array[]): Uint8Array[] {
 	return seeds.map((seed) => selfMaskKey(sid, seed));
 }
@@ -140,12 +142,14 @@ export function projectionSeed(proposalHash: Uint8Array): Uint8Array {
 	return hashFields(`${DOMAIN}/projection`, proposalHash);
 }
 
-/** Hash of a packed vector as it travels. */
+/** Hashes a packed vector in its wire form. */
 export function vectorHash(packed: Uint8Array): Uint8Array {
 	return sha256(packed);
 }
 
-/** 32 bytes from all opened self seeds, in survivor order: no single survivor could choose it. */
+/**
+ * Derives 32 bytes from all opened self seeds, in survivor order. No single survivor can choose the result.
+ */
 export function beaconOf(sid: Uint8Array, seeds: readonly Uint8Array[]): Uint8Array {
 	return hashFields(`${DOMAIN}/beacon`, sid, ...seeds);
 }

@@ -8,7 +8,7 @@ import { decodeMessageOf } from "../../wire.ts";
 import type { PublicComputations } from "./computations.ts";
 import { DOMAIN } from "./sessionId.ts";
 
-/** A sharing with the most holders and mates there can be is the longest. */
+/** The longest statement is a sharing with the maximum number of holders and mates. */
 const MAX_STATEMENT_BYTES = 16 * 1024;
 
 export type Statement = { readonly kind: string; readonly author: string; readonly signature: Uint8Array };
@@ -42,7 +42,10 @@ function statementBytes(fields: object): Uint8Array {
 
 const encoded = new WeakMap<object, Uint8Array>();
 
-/** Canonical bytes of a statement, signature included; not to be changed, nor the statement. */
+/**
+ * Returns a statement's canonical bytes, including its signature. Neither the bytes nor the statement may be
+ * modified afterward.
+ */
 export function canonical(statement: object): Uint8Array {
 	const known = encoded.get(statement);
 	if (known !== undefined) return known;

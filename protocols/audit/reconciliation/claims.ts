@@ -50,7 +50,10 @@ export class Claims {
 		return messagesOf(claims.filter((claim, i) => !isProven(claim, proofs[i])));
 	}
 
-	/** Gives up those that are due. @returns the number of their messages */
+	/**
+	 * Drops the claims that are due.
+	 * @returns the number of messages that they covered
+	 */
 	expire(questions: number): number {
 		const expired = this.#open.filter(({ due }) => due <= questions);
 		this.#open = this.#open.filter(({ due }) => due > questions);

@@ -7,7 +7,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { bytes, bytesUpTo, decodeMessageOf } from "../../wire.ts";
 
-/** These keep an answer below the size of one message of the network. */
+/** These limits keep an answer within the size of one network message. */
 export const MAX_STATEMENTS = 512;
 export const MAX_HASHES = 2 ** 14;
 export const MAX_UNDER_WAY = 1024;
@@ -15,7 +15,7 @@ export const MAX_PROOFS = 32;
 const MAX_BYTES = 2 ** 20;
 
 export const NONCE_BYTES = 16;
-/** 192 bits, so that a sender finds no two messages with one hash. */
+/** 192 bits, so that a sender cannot find two messages with the same hash. */
 const HASH_BYTES = 24;
 
 const count = z.int().min(0);
@@ -28,9 +28,9 @@ const statementSchema = z.strictObject({
 	/** The leaf of the sender's `messages.sent` entry. The other fields open its digest. */
 	leaf: bytesUpTo(1024),
 	salt: bytes(NONCE_BYTES),
-	/** The receiver has acknowledged them. */
+	/** Messages that the receiver has acknowledged. */
 	delivered: z.array(hash).max(MAX_HASHES),
-	/** They may have arrived, may still, or never. */
+	/** Messages that may have arrived, may still arrive, or may be lost. */
 	uncertain: z.array(hash).max(MAX_HASHES),
 });
 
@@ -42,12 +42,12 @@ export const questionSchema = z.strictObject({
 });
 
 export const answerSchema = z.strictObject({
-	/** After the last of the statements. */
+	/** The position after the last statement. */
 	cursor: cursorSchema,
 	statements: z.array(statementSchema).max(MAX_STATEMENTS),
 	/** The messages in flight, repeated for a receiver that has lost the statements that named them. */
 	underWay: z.array(hash).max(MAX_UNDER_WAY),
-	/** RFC 6962 inclusion proofs in the order asked for, the hashes of each joined. */
+	/** RFC 6962 inclusion proofs in the requested order, each with its hashes concatenated. */
 	proofs: z.array(bytesUpTo(64 * 32)).max(MAX_PROOFS),
 });
 
@@ -66,7 +66,10 @@ export function decodeAnswer(body: Uint8Array): Answer {
 	return decodeMessageOf("reconciliation", answerSchema, body, MAX_BYTES);
 }
 
-/** Base64. @param payloadHash SHA-256; empty for a message without a payload */
+/**
+ * Returns a message's hash in base64.
+ * @param payloadHash SHA-256 of the payload; empty for a message without one
+ */
 export function messageHash(channel: string, body: Uint8Array, payloadHash: Uint8Array): string {
 	return Buffer.from(hashFields("althing/message/1", channel, body, payloadHash)).toString(
 		"base64",

@@ -34,15 +34,18 @@ export class Receiver {
 	readonly #self: PeerId;
 	readonly #peer: PeerId;
 	readonly #claims = new Claims();
-	/** Hashes that are not compared yet, in the order of arrival. */
+	/** Hashes that have not been compared yet, in order of arrival. */
 	#arrived: string[] = [];
 	/** The number of those that arrived before the request was sent. */
 	#early = 0;
-	/** Messages that there was no room to remember. */
+	/** The number of messages that were not remembered for lack of room. */
 	#forgotten = 0;
-	/** Stated by the sender, and not matched with an arrival yet. */
+	/** Messages that the sender has reported and that have not been matched with an arrival yet. */
 	readonly #expected = new Tally();
-	/** Under way when the numbering broke. Their statements may be lost, so they are never disputed. */
+	/**
+	 * Messages that were in transit when the numbering broke. Their statements may be lost, so they are never
+	 * disputed.
+	 */
 	readonly #excused = new Tally();
 	#cursor: Cursor | undefined;
 	#questions = 0;
@@ -111,8 +114,9 @@ export class Receiver {
 	}
 
 	/**
-	 * @returns this node's entries for the sender's; the number of messages that it calls delivered and that are not
-	 * here; and the number of messages in entries that will not be checked against its log, for lack of room
+	 * @returns this node's counterparts of the sender's entries; the number of messages reported as delivered
+	 *   that have not arrived; and the number of messages in entries that will not be checked against the
+	 *   sender's log for lack of room
 	 */
 	#take(statements: readonly Statement[]): { counterparts: Finding[]; missing: number; unclaimed: number } {
 		const here = new Tally();

@@ -23,7 +23,7 @@ export class Sender {
 	readonly #random: (length: number) => Uint8Array;
 	readonly #session: string;
 	readonly #open = new Map<string, Batch>();
-	/** The last statements, as far as the receiver may lack them. */
+	/** The most recent statements, which the receiver may not have yet. */
 	#kept: Statement[] = [];
 	#next = 0;
 
@@ -32,7 +32,7 @@ export class Sender {
 		this.#session = toHex(random(NONCE_BYTES));
 	}
 
-	/** Once for each message that was handed to the network, before any answer that follows. */
+	/** Records a message. Call this once for each message handed to the network, before any later answer. */
 	sent(job: string, hash: string, sizeBytes: number, fate: "delivered" | "uncertain"): void {
 		const batch = this.#open.get(job) ?? {
 			job,

@@ -23,7 +23,7 @@ export class Tally {
 		return true;
 	}
 
-	/** Forgets the oldest beyond a size. */
+	/** Drops the oldest entries that exceed the given size. */
 	trim(size: number): void {
 		for (const [hash, count] of this.#counts) {
 			if (this.#size <= size) return;

@@ -19,7 +19,7 @@ const memberKeys = z.strictObject({
 	witness: peerId,
 	signatures: bytes(3 * 64),
 });
-/** A checkpoint that can be checked knowing nothing but the member's identity. */
+/** A checkpoint that can be verified from the member's identity alone. */
 const signedHead = z.strictObject({ keys: memberKeys, size, root: hashBytes, signature: signatureBytes });
 const heads = z.array(signedHead).min(1).max(MAX_HEADS);
 const cosignature = z.strictObject({ keys: memberKeys, signature: bytes(COSIGNATURE_BYTES) });
@@ -27,13 +27,13 @@ const cosigned = z.strictObject({ head: signedHead, cosignatures: z.array(cosign
 const consistencyProof = z.strictObject({ from: size, hashes: z.array(hashBytes).max(MAX_PROOF_HASHES) });
 
 export const witnessMessageSchema = z.discriminatedUnion("kind", [
-	/** Log to witness: my latest head, and how it follows from the sizes that you know. */
+	/** From log to witness: the latest head, with consistency proofs from the sizes that the witness knows. */
 	z.strictObject({
 		kind: z.literal("submit"),
 		head: signedHead,
 		proofs: z.array(consistencyProof).max(MAX_HEADS),
 	}),
-	/** Witness to log: show that these lead to your latest. */
+	/** From witness to log: a request to prove that these heads are consistent with the latest one. */
 	z.strictObject({ kind: z.literal("challenge"), heads }),
 	z.strictObject({ kind: z.literal("cosign"), size, cosignature }),
 	/** Sent between witnesses: the heads that the sender has seen of other logs. */
@@ -51,7 +51,7 @@ const record = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("signed"), head: signedHead }),
 	/** A head of this node's log with a quorum of cosignatures. */
 	z.strictObject({ kind: z.literal("witnessed"), checkpoint: cosigned }),
-	/** The latest head of another's log that this node has cosigned. */
+	/** The latest head of another member's log that this node has cosigned. */
 	z.strictObject({ kind: z.literal("cosigned"), head: signedHead }),
 	z.strictObject({ kind: z.literal("keys"), keys: memberKeys }),
 	z.strictObject({ kind: z.literal("alarm"), alarm }),

@@ -16,7 +16,7 @@ import {
 	type WitnessRecord,
 } from "./messages.ts";
 
-/** Consistency proofs in this node's log, from each of these sizes; none is above `to`. */
+/** A request for consistency proofs in this node's log, from each size in `from`. No size exceeds `to`. */
 export interface ProofTask {
 	readonly from: readonly number[];
 	readonly to: number;
@@ -25,7 +25,7 @@ export interface ProofTask {
 export type WitnessOutput =
 	/** This node's latest checkpoint is durable, or has one more cosignature. */
 	| { readonly kind: "checkpoint"; readonly checkpoint: CosignedHead }
-	/** It has enough of them: said once. */
+	/** The checkpoint has enough cosignatures. Reported once. */
 	| { readonly kind: "witnessed"; readonly checkpoint: CosignedHead; readonly required: number }
 	| { readonly kind: "alarm"; readonly alarm: Alarm };
 

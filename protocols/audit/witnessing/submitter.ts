@@ -20,7 +20,7 @@ export class Submitter {
 	readonly #cosignatures = new Map<PeerId, Cosignature>();
 	/** The heads that each witness last cosigned or asked about. */
 	readonly #knownTo = new Map<PeerId, readonly SignedHead[]>();
-	/** At most one task for each witness, however often it asks. */
+	/** The running proof tasks: at most one per witness, however often it asks. */
 	readonly #proving = new Map<PeerId, { head: SignedHead; known: readonly SignedHead[] | undefined }>();
 
 	constructor(state: WitnessingState) {
@@ -37,7 +37,7 @@ export class Submitter {
 			if (!witnesses.has(witness)) this.#cosignatures.delete(witness);
 	}
 
-	/** Signs a head that is larger than the last; a log that has contradicted itself signs no more. */
+	/** Signs a head that is larger than the last one. A log that has contradicted itself stops signing. */
 	sign(step: Step, head: TreeHead): void {
 		const state = this.#state;
 		if (!state.alarms.has(state.self) && head.size > (state.signed?.size ?? 0)) {

@@ -7,7 +7,10 @@ import { areSameKeys, isAuthentic, textOf } from "./keys.ts";
 import { type ConsistencyProof, MAX_HEADS, type SignedHead } from "./messages.ts";
 import { blame, type Step, type WitnessingState } from "./state.ts";
 
-/** A log cannot fill its witnesses' disks: after a burst, one new head a second is written. */
+/**
+ * Rate limit that keeps a log from filling its witnesses' disks. After a burst, one new head is written per
+ * second.
+ */
 const WRITE_INTERVAL_MS = 1000;
 const WRITE_BURST = 60;
 

@@ -23,8 +23,9 @@ const ROUND = { id: "round", afterMs: 10_000 };
 type WitnessEffects = Effects<WitnessMessage, ProofTask, WitnessOutput>;
 
 /**
- * How many of the other n - 1 members must cosign. A log that forks is one of the f corrupt members, whatever the
- * charter assumes; two sets of floor((n + f) / 2) witnesses share more than the other f - 1.
+ * Returns how many of the other n - 1 members must cosign. A log that forks counts as one of the f corrupt
+ * members, whatever the charter assumes. Any two sets of floor((n + f) / 2) witnesses share more than the
+ * remaining f - 1.
  */
 export function requiredCosignatures({ members, corruption }: Electorate): number {
 	return Math.min(members.length - 1, Math.floor((members.length + Math.max(1, corruption)) / 2));
@@ -46,7 +47,7 @@ export class Witnessing
 		this.#witness = new Witness(this.state);
 	}
 
-	/** The other members to which there is a link. */
+	/** The other members that are connected. */
 	get reachable(): PeerId[] {
 		return [...this.#others].filter((member) => this.#linked.has(member));
 	}
@@ -63,7 +64,7 @@ export class Witnessing
 		});
 	}
 
-	/** @param electorate with this node in it */
+	/** @param electorate must include this node */
 	membersChanged(electorate: Electorate): WitnessEffects {
 		this.#others = new Set(electorate.members.filter((member) => member !== this.state.self));
 		this.#submitter.witnessesChanged(this.#others, requiredCosignatures(electorate));
@@ -93,7 +94,7 @@ export class Witnessing
 		return stepped((step) => {
 			const { reachable } = this;
 			this.#submitTo(step, reachable);
-			// Each begins with the member after itself, so that not all relay to the same one.
+			// Each member starts with its successor, so that they do not all relay to the same one.
 			const before = reachable.filter((member) => member < this.state.self).length;
 			const next = reachable[(before + this.#rounds++) % reachable.length];
 			if (next !== undefined) this.#relayTo(step, next);

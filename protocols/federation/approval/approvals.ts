@@ -31,7 +31,7 @@ export interface ApprovalsOptions {
 	readonly policy: MembershipPolicy;
 	/** This machine's wall clock, Unix time in ms. */
 	readonly unixMs: () => number;
-	/** Whether enough members are linked now to decide. */
+	/** Whether enough members are connected to reach a decision. */
 	readonly isQuorumLinked: () => boolean;
 }
 
@@ -76,8 +76,9 @@ export class Approvals {
 	}
 
 	/**
-	 * Asks for a change in this organization's name, and approves it.
-	 * @throws AlthingError `federation.invalid_change` | `federation.too_many_requests`, before anything is sent
+	 * Requests a change on behalf of this organization, and approves it.
+	 * @throws AlthingError `federation.invalid_change` | `federation.too_many_requests`, before anything is
+	 *   sent
 	 */
 	ask(chain: CharterChain, change: Change): (out: Out, nowMs: number) => void {
 		const { self, unixMs } = this.#options;
@@ -108,7 +109,7 @@ export class Approvals {
 		this.#announce(out, chain, from, request, nowMs);
 	}
 
-	/** Says this organization's verdict on a waiting request. */
+	/** Issues this organization's verdict on a pending request. */
 	judge(out: Out, chain: CharterChain, requestId: string, approve: boolean, nowMs: number): void {
 		const verdict = signVerdict(this.#options.self, chain.federationId, requestId, approve);
 		if (this.pending.judge(chain, verdict) !== true) return;
@@ -136,8 +137,8 @@ export class Approvals {
 	}
 
 	/**
-	 * The next version with all that is approved, and its proof.
-	 * @returns for how many ms to wait for others instead, if some may be on their way
+	 * Returns the next version, with all approved changes, and its proof.
+	 * @returns the time in ms to wait instead, if more requests or approvals may be on their way
 	 */
 	proposal(chain: CharterChain, nowMs: number): Proposal | { readonly waitMs: number } | undefined {
 		const createdAt = this.#createdAt(chain);

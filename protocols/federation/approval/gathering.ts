@@ -6,10 +6,10 @@ import { GATHER_EXPECTING_MS, GATHER_MS, GATHER_QUIET_MS, INVITED_MS } from "../
 export class Gathering {
 	#newsAtMs = Number.NEGATIVE_INFINITY;
 	#beganAtMs: number | undefined;
-	/** When this node made its latest tickets, by their keys. */
+	/** The times at which this node issued its latest tickets, by ticket key. */
 	readonly #invited = new Map<string, number>();
 
-	/** A request or an approval arrived: more may be on their way. */
+	/** Notes that a request or an approval arrived, since more may follow. */
 	news(nowMs: number): void {
 		this.#newsAtMs = nowMs;
 	}

@@ -41,7 +41,10 @@ export class PendingRequests implements Verified {
 		return true;
 	}
 
-	/** Records a verdict; approval is final. False when it adds nothing, undefined when its signature is bad. */
+	/**
+	 * Records a verdict. An approval is final. Returns false if the verdict adds nothing, and undefined if its
+	 * signature is invalid.
+	 */
 	judge(chain: CharterChain, verdict: Verdict): boolean | undefined {
 		const entry = this.#requests.get(verdict.requestId);
 		if (entry === undefined || !chain.electorate.members.includes(verdict.member)) return false;
@@ -66,18 +69,18 @@ export class PendingRequests implements Verified {
 		return dropped;
 	}
 
-	/** The approved requests that make one next version together, in the order of their ids. */
+	/** Returns the approved requests that together form the next version, ordered by id. */
 	ripe(chain: CharterChain, createdAt: string): ChangeRequest[] {
 		const chosen: ChangeRequest[] = [];
 		for (const { request, approvals, approvalsNeeded } of this.list(chain)) {
 			if (approvals.length < approvalsNeeded || chosen.length >= MAX_CHANGES) continue;
-			// Requests may exclude each other: two joins by one ticket, two expulsions of one peer.
+			// Requests can conflict, such as two joins with the same ticket or two expulsions of the same peer.
 			if (applies(chain, [...chosen, request], createdAt)) chosen.push(request);
 		}
 		return chosen;
 	}
 
-	/** Everything waiting, in the order of request ids. */
+	/** Returns all pending requests, ordered by id. */
 	list(chain: CharterChain): PendingRequest[] {
 		const members = new Set(chain.electorate.members);
 		return [...this.#requests]
@@ -108,7 +111,7 @@ export class PendingRequests implements Verified {
 		return known !== undefined && known.approve === approve && equalBytes(known.signature, signature);
 	}
 
-	/** Unix time in ms of the author's newest open request, 0 without one. */
+	/** Returns the Unix time in ms of the author's newest open request, or 0 if there is none. */
 	newestOf(author: PeerId): number {
 		const own = [...this.#requests.values()].filter(({ request }) => request.author === author);
 		return Math.max(0, ...own.map(({ request }) => Date.parse(request.requestedAt)));
@@ -118,7 +121,10 @@ export class PendingRequests implements Verified {
 		return [...(this.#requests.get(requestId)?.verdicts.values() ?? [])];
 	}
 
-	/** Counted by ticket and inviter: a candidate can make any number of keys, but not of tickets. */
+	/**
+	 * Limits join requests per ticket and per inviter, because a candidate can create any number of keys but
+	 * cannot create tickets.
+	 */
 	#requirePlace(chain: CharterChain, ticket: Ticket): void {
 		const open = [...this.#requests.values()].flatMap(({ request: { change } }) =>
 			change.kind === "join" && change.ticket.inviter === ticket.inviter ? [change.ticket] : [],

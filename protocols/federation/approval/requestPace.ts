@@ -8,7 +8,10 @@ export class RequestPace {
 	/** Arrival times of recent requests in ms, by responsible member. */
 	readonly #recent = new Map<string, number[]>();
 
-	/** Counts a request, or answers false: there were too many of the kind. Its signatures have been checked. */
+	/**
+	 * Counts a request, or returns false if there have been too many of its kind. Its signatures must already
+	 * be verified.
+	 */
 	take(request: ChangeRequest, nowMs: number): boolean {
 		const owner = ownerOf(request);
 		const recent = (this.#recent.get(owner) ?? []).filter((atMs) => nowMs - atMs < HOUR_MS);

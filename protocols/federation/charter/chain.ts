@@ -6,10 +6,11 @@
  * | version 1 | the founder's signature; its hash is the federation id |
  * | version v > 1 | the decision of version v-1's members on the hash of version v |
  *
- * Versions made by software of protocol 1 have a certificate of one phase instead, a quorum's votes. They stay valid.
+ * Versions created under protocol 1 have a single-phase certificate instead, which consists of a quorum's
+ * votes. They remain valid.
  *
- * A version is accepted only if it equals what its signed changes make of the version
- * before, so nothing (rules, members, names) changes silently.
+ * A version is accepted only if it equals the result of applying its signed changes to the previous version,
+ * so rules, members and names cannot change silently.
  */
 import { z } from "zod";
 import { encodeCanonical, equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
@@ -65,7 +66,7 @@ export function charterSlot(federationId: string, version: number): Slot {
 	return { scope: federationId, subject: "charter", instance: String(version) };
 }
 
-/** Whether a version was certified by votes of one phase, as before protocol 2. */
+/** Whether a version has a single-phase certificate of votes, as used before protocol 2. */
 export function isVoted({ certificate }: ChainLink): boolean {
 	return certificate !== null && "votes" in certificate;
 }
@@ -166,7 +167,10 @@ export class CharterChain implements ChainHistory {
 		return electorateOf(this.head);
 	}
 
-	/** The date of a version made now, in ISO 8601: never before the newest one, whatever this machine's clock says. */
+	/**
+	 * Returns the ISO 8601 date for a new version. It is never earlier than the newest version's date,
+	 * regardless of this machine's clock.
+	 */
 	dateAt(unixMs: number): string {
 		return new Date(Math.max(unixMs, Date.parse(this.head.createdAt))).toISOString();
 	}
@@ -177,8 +181,9 @@ export class CharterChain implements ChainHistory {
 	}
 
 	/**
-	 * The next version made of these changes.
-	 * @throws AlthingError as {@link successor}, or `federation.invalid_change` for a signature that does not match
+	 * Builds the next version from these changes.
+	 * @throws AlthingError the errors of {@link successor}, or `federation.invalid_change` for an invalid
+	 *   signature
 	 */
 	next(changes: readonly ChangeRequest[], createdAt: string): Charter {
 		for (const request of changes) requireSigned(request);
@@ -186,8 +191,8 @@ export class CharterChain implements ChainHistory {
 	}
 
 	/**
-	 * {@link next} for changes whose signatures have been checked before.
-	 * @throws AlthingError as {@link outcomeOf}
+	 * Like {@link next}, for changes whose signatures have already been verified.
+	 * @throws AlthingError the errors of {@link outcomeOf}
 	 */
 	successor(changes: readonly ChangeRequest[], createdAt: string): Charter {
 		return {
@@ -202,7 +207,8 @@ export class CharterChain implements ChainHistory {
 	}
 
 	/**
-	 * Members and rules that these changes would make of the newest version. Checks no signature.
+	 * Returns the members and rules that result from applying these changes to the newest version. Does not
+	 * check signatures.
 	 * @throws AlthingError `federation.invalid_change`, `federation.ticket_used`, `federation.ticket_expired`
 	 */
 	outcomeOf(changes: readonly ChangeRequest[], createdAt: string): Pick<Charter, "members" | "rules"> {
@@ -265,15 +271,15 @@ export class CharterChain implements ChainHistory {
 	}
 
 	/**
-	 * Proof of a fork, when `link` is a certified version other than the one this chain has at
-	 * its height; undefined for the same version, an unknown height or an uncertified link.
+	 * Returns proof of a fork if `link` is a certified version that differs from this chain's version at the
+	 * same height. Returns undefined for the same version, an unknown height or an uncertified link.
 	 */
 	forkProof(link: ChainLink): ForkProof | undefined {
 		const { version } = link.charter;
 		const own = this.links[version - 1];
 		if (own === undefined || version === 1) return undefined;
 		if (charterHashText(own.charter) === charterHashText(link.charter)) return undefined;
-		// Votes of one phase never stand against a decision.
+		// A single-phase certificate never counts against a consensus decision.
 		if (isVoted(link) && !isVoted(own)) return undefined;
 		const parent = this.#before(version);
 		if (parent.#certificateFlaw(link) !== undefined) return undefined;
@@ -285,7 +291,7 @@ export class CharterChain implements ChainHistory {
 		};
 	}
 
-	/** This chain up to the version before the given one, which is not the first. */
+	/** Returns the chain that precedes the given version, which must not be the first. */
 	#before(version: number): CharterChain {
 		const links = this.links.slice(0, version - 1);
 		const changes = links.flatMap(({ charter }) => charter.changes);

@@ -11,7 +11,10 @@ import { declarationSchema, federationIdText, organizationName } from "./declara
 import { rulesSchema } from "./rules.ts";
 import { ticketSchema } from "./ticket.ts";
 
-/** A membership is named by peer and joining version, so that a request never applies to a later one. */
+/**
+ * A membership is identified by peer and joining version, so that a request never applies to a later
+ * membership.
+ */
 const joinedVersion = z.int().min(1);
 
 const changeSchema = z.discriminatedUnion("kind", [

@@ -30,20 +30,20 @@ export const charterSchema = z.strictObject({
 	federation: federationName,
 	/** 1 for the founding charter. */
 	version: z.int().min(1),
-	/** Hash of the version before; null in the founding charter only. */
+	/** The hash of the previous version. Null only in the founding charter. */
 	previous: hashBytes.nullable(),
 	/** Sorted by peer id. */
 	members: z.array(memberSchema).min(1).max(MAX_MEMBERS),
 	rules: rulesSchema,
 	createdAt: z.iso.datetime(),
-	/** The signed requests that lead here from the version before, in the order applied. */
+	/** The signed requests that turn the previous version into this one, in the order applied. */
 	changes: z.array(changeRequestSchema).max(MAX_CHANGES),
 });
 
 export type Member = z.infer<typeof memberSchema>;
 export type Charter = z.infer<typeof charterSchema>;
 
-/** A charter is compared with others far more often than it is made, and never changed. */
+/** Caches hashes, because charters are immutable and compared far more often than they are created. */
 const hashes = new WeakMap<Charter, Uint8Array>();
 
 /** SHA-256 of the canonical encoding, 32 bytes. */
@@ -58,9 +58,9 @@ export function corruptionOf(charter: Charter): number {
 	return corruptionAt(charter.rules, charter.members.length);
 }
 
-/** f under these rules, for a federation of this many members. */
+/** Returns f under these rules for a federation with this many members. */
 export function corruptionAt(rules: Charter["rules"], members: number): number {
-	// The tolerance keeps e.g. 0.29 * 100 at 29, where floating point says 28.999....
+	// The tolerance keeps 0.29 * 100 at 29, for example, although floating point yields 28.999...
 	return Math.floor(rules.assumedCorruptFraction * members + 1e-9);
 }
 
@@ -69,7 +69,10 @@ export function electorateOf(charter: Charter): Electorate {
 	return { members: charter.members.map(({ peer }) => peer), corruption: corruptionOf(charter) };
 }
 
-/** Survivors that a round with this many participants needs: the charter's fraction, and never too few to be safe. */
+/**
+ * Returns the number of survivors that a round with this many participants requires: the charter's fraction,
+ * but never less than the safe minimum.
+ */
 export function minimumSurvivorsOf(charter: Charter, participants: number): number {
 	const fraction = Math.ceil(charter.rules.minimumSurvivorFraction * participants - 1e-9);
 	return Math.max(minSafeSurvivors(corruptionOf(charter)), fraction);
@@ -87,10 +90,10 @@ export interface ChainHistory {
 }
 
 /**
- * Members and rules after `changes`, applied in order to `before` at `createdAt` (ISO 8601).
- * Signatures are the caller's to check (chain.ts).
- * @throws AlthingError `federation.invalid_change` (or `federation.ticket_used`,
- *   `federation.ticket_expired`) when a change does not apply
+ * Returns the members and rules that result from applying `changes` in order to `before` at `createdAt` (ISO
+ * 8601). The caller must check the signatures (chain.ts).
+ * @throws AlthingError `federation.invalid_change` (or `federation.ticket_used`, `federation.ticket_expired`)
+ *   when a change does not apply
  */
 export function applyChanges(
 	before: Charter,

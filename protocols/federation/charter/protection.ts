@@ -33,7 +33,8 @@ function remedyOf(charter: Charter): string {
 	let grown = members + 1;
 	while (grown <= MAX_MEMBERS && corruptionAt(charter.rules, grown) < wanted) grown++;
 	if (grown <= MAX_MEMBERS) ways.push(`grow to ${grown} members`);
-	// More than three times as many, so that the corrupt members cannot block decisions.
+	// Require more than three times as many members as corrupt ones, so that the corrupt members cannot block
+	// decisions.
 	const founded = Math.max(members, 3 * wanted + 1);
 	if (founded < grown && founded <= MAX_MEMBERS) {
 		const fraction = Math.ceil((1000 * wanted) / founded) / 1000;

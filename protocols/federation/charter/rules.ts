@@ -1,7 +1,7 @@
 /** The rules of a federation, which bind every job and member. */
 import { z } from "zod";
 
-/** Members a charter may have: a version names all of them. */
+/** The maximum number of members in a charter. Every version lists all of them. */
 export const MAX_MEMBERS = 256;
 
 /** The rules for jobs with an exact disclosure, from most lenient to strictest. */

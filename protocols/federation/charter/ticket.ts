@@ -18,19 +18,19 @@ import { addresses, federationIdText, federationName, organizationName } from ".
 
 const PREFIX = "althing1:";
 const DOMAIN = "althing/ticket/1";
-/** Longest text that is looked at: far above a ticket with four addresses. */
+/** The maximum length of text that is parsed, far above that of a ticket with four addresses. */
 const MAX_TEXT = 8192;
 
 export const ticketSchema = z.strictObject({
 	federation: federationName,
 	federationId: federationIdText,
 	inviter: peerId,
-	/** The only organization that may use it. */
+	/** The only organization that may use the ticket. */
 	organization: organizationName,
-	/** Random; a ticket whose id is in the chain is used up. */
+	/** A random id. A ticket is used up once its id is in the chain. */
 	id: bytes(16),
 	expiresAt: z.iso.datetime(),
-	/** Where members can be reached; at least one. */
+	/** The addresses at which members can be reached. There is at least one. */
 	addresses: addresses.min(1),
 	signature: signatureBytes,
 });
@@ -63,7 +63,7 @@ export function ticketKey(ticket: Ticket): string {
 	return toHex(ticket.id);
 }
 
-/** The text that people pass on: `althing1:` and base64url. */
+/** Formats a ticket for sharing: `althing1:` followed by base64url. */
 export function formatTicket(ticket: Ticket): string {
 	return PREFIX + Buffer.from(encodeCanonical(ticket)).toString("base64url");
 }

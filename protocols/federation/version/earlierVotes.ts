@@ -12,7 +12,7 @@ import { type ChainLink, type CharterChain, charterSlot } from "../charter/chain
 import { type Charter, charterHash } from "../charter/charter.ts";
 import { checkProposal, type Proposal, proposalSchema, type Verified } from "./proposal.ts";
 
-/** Attempts of one member that are looked at: honest ones rarely had a second. */
+/** The number of attempts considered per member. Honest members rarely needed a second one. */
 const MAX_VOTES_OF_ONE = 4;
 
 /** The stored form of a legacy vote. */
@@ -58,12 +58,12 @@ export class EarlierVotes {
 		if (own.length >= MAX_VOTES_OF_ONE) return;
 		if (own.some((vote) => vote.ballot.slot.attempt === slot.attempt)) return;
 		if (!verifyBallot(this.#chain.electorate, ballot)) return;
-		// The ballot does not cover the approvals, and a member that passes on false ones is blamed for them.
+		// The ballot does not cover the approvals, and a member that forwards invalid ones is blamed for them.
 		const known = this.#votes.find((vote) => sameValue(vote.ballot.value, value))?.proposal;
 		this.#votes.push({ ballot, proposal: known ?? checkProposal(this.#chain, proposal, this.#verified) });
 	}
 
-	/** The next version as it was certified then, if a quorum voted for it in one attempt. */
+	/** The next version with its single-phase certificate, if a quorum voted for it in one attempt. */
 	get link(): ChainLink | undefined {
 		for (const { ballot, proposal } of this.#votes) {
 			const { slot, value } = ballot;

@@ -49,7 +49,7 @@ export class Patience {
 		return this.#start;
 	}
 
-	/** @param factor doubles with every iteration that this member lost patience with */
+	/** @param factor doubles with every iteration that timed out at this member */
 	isOver(factor: number): boolean {
 		// Use a shorter timeout for a leader that is not linked.
 		const patienceMs = this.#isLeaderLinked ? CHARTER_PATIENCE_MS : AWAY_LEADER_MS;

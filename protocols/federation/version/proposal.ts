@@ -84,7 +84,7 @@ function requiredApprovals(
 	return counted;
 }
 
-/** At most as many approvals as the request needs, none when it needs none. */
+/** Returns at most as many approvals as the request needs, and none if it needs none. */
 function countedApprovals(
 	{ electorate, federationId }: CharterChain,
 	request: ChangeRequest,

@@ -18,10 +18,10 @@ import {
 } from "../../decision/index.ts";
 import type { End } from "../messages.ts";
 
-/** The reasons to exclude a participant. Only one that cheated counts as one of the corrupt. */
+/** The reasons for excluding a participant. Only a participant that cheated counts as corrupt. */
 export const WHY_GONE = ["cheated", "restarted", "left"] as const;
 
-/** A participant that is out of the job. */
+/** A participant that has been excluded from the job. */
 export interface Gone {
 	readonly peer: PeerId;
 	readonly why: (typeof WHY_GONE)[number];
@@ -86,7 +86,7 @@ export class AbortRecovery {
 	readonly #ends = new Map<PeerId, End>();
 	/** The stopped parties that are still in the previous round, and may have been denied its result. */
 	readonly #behind = new Set<PeerId>();
-	/** The computing parties that say that they stopped before they stored any shares of the round. */
+	/** The computing parties that report having stopped before they stored any shares of the round. */
 	readonly #stoppedInTime = new Set<PeerId>();
 
 	constructor(options: AbortRecoveryOptions) {
@@ -145,8 +145,8 @@ export class AbortRecovery {
 	}
 
 	/**
-	 * Whether this party should end the job without a decision, which is always safe. A party that has left votes no
-	 * more, and among few parties one that refuses to vote blocks every decision.
+	 * Whether this party should end the job without a decision, which is always safe. A party that has left
+	 * stops voting, and with few parties, one that refuses to vote blocks every decision.
 	 */
 	isHopeless(nowMs: number): boolean {
 		if (!this.hasStopped || this.outcome !== undefined) return false;

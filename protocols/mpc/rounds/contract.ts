@@ -81,7 +81,7 @@ export interface AppliedRound {
 	readonly round: number;
 	/** The ledger attempt that paid for this party's contribution. */
 	readonly attempt: number;
-	/** SHA-256 of the state after it. */
+	/** The SHA-256 of the state after the round. */
 	readonly state: Uint8Array;
 	readonly metrics: Readonly<Record<string, number>>;
 }
@@ -101,7 +101,10 @@ export type RoundOutput =
 	 * @property gone the participant that was excluded, if any
 	 */
 	| { readonly kind: "failed"; readonly round: number; readonly gone: Gone | undefined }
-	/** A party restarted, so the attempt is given up. @property isAfterInputs this party had shared its inputs in it */
+	/**
+	 * A party restarted, so the attempt is abandoned.
+	 * @property isAfterInputs whether this party had already shared its inputs in the attempt
+	 */
 	| {
 			readonly kind: "again";
 			readonly round: number;

@@ -215,7 +215,8 @@ export class MpcRounds
 		const isPresent = of.round === this.#current?.round && of.trial === this.#current.trial;
 		const aftermath = isPresent ? this.#aftermaths.get(of.trial) : undefined;
 		if (id !== "apply" && aftermath?.hasStopped === true) return {};
-		// A computing party that restarts forgets that it has stopped. Without these inputs it completes no new attempt.
+		// A computing party that restarts forgets that it has stopped. Dropping these inputs keeps it from
+		// completing a new attempt.
 		if (aftermath !== undefined && !(result instanceof Error) && result.kind === "shared") return {};
 		if (id !== "apply")
 			return this.#each(nowMs, (job) => job.completed(id, result as MpcTaskResult | Error, nowMs), of);

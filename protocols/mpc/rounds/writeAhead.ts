@@ -50,7 +50,7 @@ export interface Trial {
 	readonly trial: number;
 	/** The number of this round's failures for which no party could be blamed. */
 	readonly repeats: number;
-	/** Participants that are out of the job. */
+	/** The participants that have been excluded from the job. */
 	readonly gone: readonly Gone[];
 }
 

@@ -36,7 +36,7 @@ export interface ManyOptions {
 
 /** Keys of other organizations that a computation tests against this organization's own. */
 export interface Queried extends ListLength {
-	/** Drawn for the session. */
+	/** The secret generated for the session. */
 	readonly secret: Uint8Array;
 }
 

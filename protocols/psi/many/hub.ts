@@ -23,7 +23,7 @@ import { thresholdOf } from "./setKeys.ts";
 import { Side } from "./side.ts";
 import { encodeWriteAhead } from "./writeAhead.ts";
 
-/** Organizations whose answers are in memory at a time. */
+/** The maximum number of organizations whose answers are in memory at a time. */
 const MAX_OPEN = 4;
 
 /** One spoke's answers to the hub. */
@@ -47,7 +47,7 @@ interface Session {
 	/** Complete exchanges, waiting to be added. */
 	readonly answered: Exchange[];
 	added: number;
-	/** Keys in the smallest table so far. */
+	/** The number of keys in the smallest table so far. */
 	fewestKeys: number;
 	/** For each local key, the sum of the spokes' shares so far. */
 	sums: Uint8Array | undefined;
@@ -152,9 +152,10 @@ export class Hub extends Side {
 	}
 
 	/**
-	 * The hub enforces the limit before the others have to, since only it sees who restarts.
+	 * Counts a session. The hub enforces the limit before the others have to, because only the hub sees which
+	 * party restarts.
 	 * @param last the party whose card completed the set
-	 * @returns false where there have been too many sessions, which ends the comparison
+	 * @returns false if there have been too many sessions, which ends the comparison
 	 */
 	#countSession(out: Collector, last: PeerId): boolean {
 		const { parties, self } = this.options;
@@ -321,7 +322,7 @@ export class Hub extends Side {
 		this.#add(out);
 	}
 
-	/** One after another, since each adds to the sums of those before. */
+	/** Processes answers one at a time, because each adds to the sums of the previous ones. */
 	#add(out: Collector): void {
 		const session = this.#session as Session;
 		if (this.isComputing("add")) return;

@@ -50,7 +50,7 @@ export type KeyWork =
 			readonly table: Uint8Array;
 			readonly sums?: Uint8Array | undefined;
 	  }
-	/** The keys whose shares add up to zero. */
+	/** Finds the keys whose shares add up to zero. */
 	| {
 			readonly kind: "compare";
 			readonly hashes: Uint8Array;

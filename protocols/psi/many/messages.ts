@@ -9,7 +9,7 @@ import { CHUNK_KEYS } from "../messages.ts";
 /** The size of one piece of a list: {@link CHUNK_KEYS} blinded keys. */
 export const PIECE_BYTES = 32 * CHUNK_KEYS;
 const MAX_MESSAGE_BYTES = PIECE_BYTES + 2048;
-/** Characters in the reason for which a party ends the comparison. */
+/** The maximum number of characters in a party's reason for ending the comparison. */
 export const MAX_REASON_LENGTH = 1000;
 
 const chunk = z.int().min(0).max(1_000_000);
@@ -37,7 +37,7 @@ const sideMessageSchema = z.discriminatedUnion("kind", [
 		card: cardSchema,
 		session: session.optional(),
 	}),
-	/** The hub's keys, as it asked, times the sender's secret. */
+	/** The keys in the hub's request, multiplied by the sender's secret. */
 	z.strictObject({ kind: z.literal("answer"), session, chunk, content }),
 	z.strictObject({ kind: z.literal("table"), session, chunk, chunks, content }),
 	z.strictObject({ kind: z.literal("want_common"), chunk }),
@@ -94,7 +94,7 @@ export function encodeManyMessage(message: ManyMessage): Uint8Array {
 	return encodeCanonical(message as never);
 }
 
-/** @throws AlthingError `psi.malformed` when the bytes are no message of this protocol */
+/** @throws AlthingError `psi.malformed` if the bytes are not a message of this protocol */
 export function decodeManyMessage(encoded: Uint8Array): ManyMessage {
 	return decodeMessageOf("psi", manyMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }

@@ -1,6 +1,6 @@
 /** Receives a list in pieces, with a few requests outstanding at a time. */
 
-/** More would wait in memory, fewer let a worker idle. */
+/** The number of pieces in flight. More would wait in memory, and fewer would leave a worker idle. */
 export const WINDOW = 4;
 
 export class Pieces {
@@ -9,7 +9,7 @@ export class Pieces {
 	#count: number | undefined;
 	#asked = 0;
 	readonly #awaited = new Set<number>();
-	/** Here, but not ready to be put in. */
+	/** The number of pieces that have arrived but are not ready to be inserted. */
 	#pending = 0;
 	readonly #content = new Map<number, Uint8Array>();
 
@@ -22,7 +22,7 @@ export class Pieces {
 		this.#count = count;
 	}
 
-	/** Pieces to ask for now. */
+	/** Returns the pieces to request next. */
 	next(): number[] {
 		const next: number[] = [];
 		while (this.#asked < (this.#count ?? 1) && this.#awaited.size + this.#pending < WINDOW) {

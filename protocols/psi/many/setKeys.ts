@@ -85,7 +85,10 @@ function keyOf(seed: Uint8Array, set: readonly number[]): Uint8Array {
 	return hashFields("althing/psi-set-key/1", seed, set.join());
 }
 
-/** @param shared without the own one @param dealer one of the two */
+/**
+ * @param shared the shared secrets, without an entry for this party
+ * @param dealer one of the two parties
+ */
 function sealingKey(shared: readonly Uint8Array[], place: number, other: number, dealer: number): Uint8Array {
 	const secret = shared[other < place ? other : other - 1] as Uint8Array;
 	return hashFields("althing/psi-set-sealing/1", secret, dealer);

@@ -25,7 +25,7 @@ import { encodeWriteAhead, type Standing, standingIn } from "./writeAhead.ts";
 
 /** The interval between repeated requests for missing data. */
 const TICK_MS = 1000;
-/** Tasks that this node may lose, say for memory, before it gives up. */
+/** The number of tasks that may fail locally, for example for lack of memory, before this node gives up. */
 const MAX_OWN_FAILURES = 3;
 /** The error codes whose reasons are sent to the other parties although no party is blamed. */
 const PUBLIC_CODES: ReadonlySet<string> = new Set([
@@ -159,7 +159,7 @@ export abstract class Side
 		for (const id of this.#tasks.keys()) if (id !== "hash") this.#tasks.delete(id);
 	}
 
-	/** Whether a computation of this session is under way. */
+	/** Whether a computation of this session is running. */
 	protected isComputing(id: string): boolean {
 		return this.#tasks.has(`${this.#serial}/${id}`);
 	}
@@ -182,7 +182,7 @@ export abstract class Side
 		});
 	}
 
-	/** The longest list that is taken from an organization. */
+	/** Returns the maximum list length accepted from an organization. */
 	protected maximumKeysOf(peer: PeerId): number {
 		const { recipients, maximumKeys, maximumKeysQueried = maximumKeys } = this.options;
 		return recipients.includes(peer) ? maximumKeysQueried : maximumKeys;
@@ -232,7 +232,7 @@ export abstract class Side
 		});
 	}
 
-	/** @returns false where fewer keys are common than the job requires, which ends the comparison */
+	/** @returns false if the intersection is smaller than the job requires, which ends the comparison */
 	protected requireEnough(out: Collector, commonKeys: number): boolean {
 		const { fewest } = this.options;
 		if (commonKeys >= fewest) return true;

@@ -37,7 +37,7 @@ interface Session {
 	/** The values of this party's keys. */
 	values: Uint8Array | undefined;
 	table: Uint8Array | undefined;
-	/** Pieces that the hub wants, while there is no table. */
+	/** Pieces that the hub requested before the table was ready. */
 	readonly wanted: Set<number>;
 }
 
@@ -48,7 +48,7 @@ export class Spoke extends Side {
 	readonly #common: Pieces;
 	#answered: number;
 	#session: Session | undefined;
-	/** The hub is there, and waits for these. */
+	/** The parties that the hub is waiting for. */
 	#gathering: readonly PeerId[] = [];
 
 	/** @throws AlthingError `psi.bad_record` */
@@ -296,7 +296,7 @@ export class Spoke extends Side {
 	}
 }
 
-/** @returns undefined where keys have to be dealt first */
+/** @returns undefined if keys must be dealt first */
 function sharesWithoutKeys(dealer: Dealer | undefined, secrets: readonly Uint8Array[]): Shared | undefined {
 	if (dealer === undefined) return secrets;
 	const { place, threshold } = dealer;

@@ -6,7 +6,10 @@ import { bytesUpTo, hashBytes } from "../../wire.ts";
 import { type Learned, learnedSchema } from "../writeAhead.ts";
 
 const writeAheadSchema = z.discriminatedUnion("kind", [
-	/** One more session in which the hub is answered. `attempt`: its number; absent before sessions were numbered. */
+	/**
+	 * Records another session in which the hub is answered. `attempt` is its number, and is absent in records
+	 * from before sessions were numbered.
+	 */
 	z.strictObject({ kind: z.literal("answered"), attempt: z.int().min(1).optional() }),
 	/**
 	 * At the hub, a session began. `restarted` is the index of the party whose restart caused it, and is absent
@@ -28,16 +31,16 @@ export function encodeWriteAhead(promise: ManyWriteAhead): Uint8Array {
 }
 
 export interface Standing {
-	/** Sessions in which the hub was answered. */
+	/** The number of sessions in which the hub was answered. */
 	readonly answered: number;
-	/** Whether some of these had no number, so that the hub has not counted them. */
+	/** Whether some of those sessions had no number, so that the hub has not counted them. */
 	readonly hasUnnumberedAnswers: boolean;
 	/** At the hub, for each session so far, the index of the party whose restart caused it, if any. */
 	readonly sessions: readonly (number | undefined)[];
-	/** Hash of the common keys, at the hub. */
+	/** The hash of the intersection, at the hub. */
 	readonly common: Uint8Array | undefined;
 	readonly learned: Learned | undefined;
-	/** Nothing is left to be done here. */
+	/** Whether this party has nothing left to do. */
 	readonly isOver: boolean;
 }
 
@@ -65,7 +68,10 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 	};
 }
 
-/** Records of one comparison among several. @throws AlthingError `psi.bad_record` */
+/**
+ * Returns the records of one of several comparisons.
+ * @throws AlthingError `psi.bad_record`
+ */
 export function recordsOfPart(records: readonly Uint8Array[], hub: number): readonly Uint8Array[] {
 	return records
 		.map(decodeWriteAhead)

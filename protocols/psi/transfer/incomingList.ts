@@ -27,7 +27,7 @@ export class IncomingList {
 		this.#most = most;
 	}
 
-	/** Chunks to ask for now. */
+	/** Returns the chunks to request next. */
 	next(): number[] {
 		const next: number[] = [];
 		for (; this.#asked < (this.#chunks ?? 1) && this.#asked - this.#worked < WINDOW; this.#asked++) {

@@ -45,7 +45,7 @@ type Collector = PairCollector<TransferTask>;
 const MAX_ASKED_EARLY = 16;
 
 export class TransferIntersection extends PairSession<TransferTask, TransferResult> {
-	/** The other's lists, as far as they were asked for. */
+	/** The other party's lists that have been requested so far. */
 	readonly #incoming = new Map<TransferList, IncomingList>();
 	/** This party's lists that are ready to send, with their chunk counts. */
 	readonly #ready = new Map<TransferList, number>();
@@ -147,7 +147,10 @@ export class TransferIntersection extends PairSession<TransferTask, TransferResu
 		this.want(out, list, incoming.next());
 	}
 
-	/** An own list can be given now. Some of it may have been asked for, and refusing that answer ends the job. */
+	/**
+	 * Makes one of this party's lists available. Parts of it may already have been requested, and refusing that
+	 * answer ends the job.
+	 */
 	#offer(out: Collector, list: TransferList, units: number): void {
 		this.#ready.set(list, chunksOf(list, units));
 		for (const asked of this.#askedEarly) {

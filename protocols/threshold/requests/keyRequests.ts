@@ -47,7 +47,7 @@ export class KeyRequests {
 		this.#holder = new Holder(options.self, options.random);
 	}
 
-	/** The key in its present epoch; undefined before there is one. */
+	/** Sets the key of the current epoch, or undefined if there is no key yet. */
 	setKey(key: CurrentKey | undefined): StepEffects {
 		this.#key = key;
 		return this.#step((out) => {

@@ -24,7 +24,7 @@ export const answerSchema = z.discriminatedUnion("kind", [
 export type Answer = z.infer<typeof answerSchema>;
 
 export const keyRequestMessageSchema = z.discriminatedUnion("kind", [
-	/** Repeated until it is answered. */
+	/** A request, which is resent until it is answered. */
 	z.strictObject({ kind: z.literal("ask"), epoch: z.int().min(0), attempt, use: keyUseSchema }),
 	/** A holder agrees to sign, and sends its nonce commitments. */
 	z.strictObject({ kind: z.literal("commitment"), id, attempt, commitment: commitmentSchema }),

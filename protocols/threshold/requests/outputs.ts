@@ -8,7 +8,7 @@ import type { KeyUse } from "./uses.ts";
 export interface RequestProgress {
 	readonly id: string;
 	readonly use: KeyUse;
-	/** Answers that are needed: the key's threshold. */
+	/** The number of answers needed, which is the key's threshold. */
 	readonly needed: number;
 	readonly answered: readonly PeerId[];
 	/** The holders that are waiting for an operator's approval. */

@@ -39,7 +39,7 @@ export class Request {
 	readonly #commitments = new Map<PeerId, NonceCommitment>();
 	/** The current attempt's signers, once enough holders have agreed. */
 	#signers: readonly NonceCommitment[] = [];
-	/** How often they were reminded. */
+	/** The number of reminders sent. */
 	#reminders = 0;
 	readonly #answers = new Map<PeerId, Answered>();
 	readonly #asked = new Set<PeerId>();

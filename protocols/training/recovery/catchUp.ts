@@ -28,7 +28,7 @@ export interface Participants {
 
 /** This node's position in the job. */
 export interface Standing {
-	/** After the last certified round. */
+	/** The checkpoint after the last certified round. */
 	readonly certified: Checkpoint;
 	readonly proof: CertifiedResult["proof"] | undefined;
 	/** The checkpoint that this node works from. */

@@ -26,7 +26,7 @@ export class Contribution {
 	#computed: Kept | undefined;
 	#withdrawn = false;
 	#absent = false;
-	/** The iteration whose session asks for the vector. */
+	/** The iteration whose session has requested the vector. */
 	#wantedBy: number | undefined;
 	/** Iterations that were charged for, or are about to be. */
 	readonly #charges = new Map<number, "asked" | "made">();
@@ -62,7 +62,7 @@ export class Contribution {
 		else out.work(`finish/${round}`, { kind: "finish", round, version, state });
 	}
 
-	/** The session of an iteration asks for the vector. */
+	/** Handles a request for the vector from an iteration's session. */
 	want(out: Collector, iteration: number): void {
 		this.#wantedBy = iteration;
 		this.compute(out);
@@ -88,7 +88,7 @@ export class Contribution {
 		this.#computed = this.#computed && { publicPart: this.#computed.publicPart };
 	}
 
-	/** The budget was charged, durably. */
+	/** Records that the budget has been durably charged. */
 	charged(iteration: number): void {
 		if (this.#charges.get(iteration) === "asked") this.#charges.set(iteration, "made");
 	}

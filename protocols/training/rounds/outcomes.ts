@@ -139,7 +139,10 @@ export class Outcomes {
 		this.#onResult(out, content, result.state, nowMs);
 	}
 
-	/** Voids a round and keeps the key's beacon: a member that spoils a round must not get a predictable one for it. */
+	/**
+	 * Voids a round but keeps the key's beacon, so that a member cannot obtain a predictable beacon by spoiling
+	 * a round.
+	 */
 	#voidWithBeacon(out: Collector, round: Round, why: Voided, nowMs: number): void {
 		if (this.#chain.certified.round > round.start.round) return;
 		requestBeacon(out, round);
