@@ -6,7 +6,7 @@ export type OptionValue = readonly number[] | string;
 export interface BenchOption {
 	readonly description: string;
 	readonly default: OptionValue;
-	/** Names that a text may have; anything else is refused. */
+	/** The allowed values of a text option. Any other value is rejected. */
 	readonly choices?: readonly string[];
 }
 
@@ -37,7 +37,7 @@ export function cpuSeconds<Result>(work: () => Result): readonly [Result, number
 	return [result, (user + system) / 1e6];
 }
 
-/** The same in milliseconds, for work that gives nothing. */
+/** Returns the CPU time in milliseconds of work whose result is not needed. */
 export function cpuMsOf(work: () => unknown): number {
 	return cpuSeconds(work)[1] * 1000;
 }
@@ -47,7 +47,7 @@ export function median(values: readonly number[]): number {
 	return quantile(values, 0.5);
 }
 
-/** The value at a fraction of the sorted values, nearest rank; NaN for none. */
+/** Returns a quantile by the nearest-rank method, or NaN if there are no values. */
 export function quantile(values: readonly number[], fraction: number): number {
 	const sorted = values.toSorted((a, b) => a - b);
 	return sorted[Math.max(0, Math.ceil(fraction * sorted.length) - 1)] ?? Number.NaN;

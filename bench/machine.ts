@@ -8,7 +8,7 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
 export interface Machine {
 	readonly cpu: string;
-	/** That this process may use. */
+	/** The number of cores that this process may use. */
 	readonly cores: number;
 	readonly memoryGiB: number;
 	readonly system: string;
@@ -37,7 +37,9 @@ export function versionsOf(libraries: readonly string[]): Record<string, string>
 	return versions;
 }
 
-/** The commit measured; `changed` says that tracked files differ from it. Null outside a checkout. */
+/**
+ * Returns the measured commit, or null outside a checkout. `changed` is true if tracked files differ from it.
+ */
 export function describeCommit(): { readonly id: string; readonly changed: boolean } | null {
 	const git = (...args: string[]) =>
 		execFileSync("git", args, { cwd: ROOT, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trim();

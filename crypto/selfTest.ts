@@ -119,7 +119,10 @@ const KNOWN_ANSWERS = [
 	},
 ];
 
-/** Runs all tests of crypto/ in this thread. @returns the primitives and kernels that give a wrong answer */
+/**
+ * Runs all self-tests of crypto/ in this thread.
+ * @returns the primitives and kernels that give a wrong answer
+ */
 export function failingPrimitives(): string[] {
 	const kernels = [...curveBuilds(), ...KERNELS].filter((kernel) => !passesSelfTest(kernel));
 	return [

@@ -35,7 +35,10 @@ function examples() {
 	];
 }
 
-/** Rows of jobs, exact items, differentially private items and status. Jobs that agree in these share a row. */
+/**
+ * Returns the table rows: jobs, exact items, differentially private items and status. Jobs with identical
+ * entries share a row.
+ */
 export function jobRows(): string[][] {
 	const ids = (items: readonly StatedItem[], kind: StatedItem["protection"]) =>
 		items.flatMap(({ id, protection }) => (protection === kind ? [`\`${id}\``] : [])).join(", ") || "nothing";
@@ -48,7 +51,10 @@ export function jobRows(): string[][] {
 		.map(([, alike]) => [alike.map(({ title }) => title).join(", "), ...alike[0]!.cells]);
 }
 
-/** Rows of technique, item, its wording, audience and assumptions, from the first job that has the item. */
+/**
+ * Returns the table rows: technique, item, wording, audience and assumptions, taken from the first job that
+ * has the item.
+ */
 export function itemRows(): string[][] {
 	const rows = new Map<string, string[]>();
 	for (const { technique, items } of examples()) {

@@ -1,6 +1,6 @@
 /**
- * The admin RPC's methods as typed Python, made from the registry that serves them.
- * `npm run docs` writes the file; test/scripts/docs.test.ts fails when it is out of date.
+ * Generates typed Python methods for the admin RPC from its method registry. `npm run docs` writes the file,
+ * and test/scripts/docs.test.ts fails when it is out of date.
  */
 import { z } from "zod";
 import * as callSchemas from "../node/api/call.ts";
@@ -36,7 +36,7 @@ const NAMED_SCHEMAS = [
 	privacySchemas,
 ];
 
-/** The part of JSON Schema that zod writes for the registry. */
+/** The subset of JSON Schema that zod emits for the registry. */
 interface JsonSchema {
 	readonly type?: string;
 	readonly const?: unknown;
@@ -52,7 +52,7 @@ interface JsonSchema {
 
 const KEYWORDS = new Set(["from", "import", "continue", "global", "class", "pass", "in", "is"]);
 
-/** Python's own words get an underscore, as in its standard library. */
+/** Appends an underscore to Python keywords, as the standard library does. */
 function nameOf(name: string): string {
 	return KEYWORDS.has(name) ? `${name}_` : name;
 }
@@ -65,11 +65,11 @@ function jsonSchema(schema: z.ZodType, io: "input" | "output"): JsonSchema {
 	return z.toJSONSchema(schema, { io, target: "draft-2020-12" }) as JsonSchema;
 }
 
-/** Names and texts of the dictionaries that answers are made of. */
+/** Collects the names and definitions of the dictionary types in results. */
 class PythonTypes {
-	/** By schema, as text: equal ones are one type. */
+	/** Type names by serialized schema, so that equal schemas share one type. */
 	readonly #names = new Map<string, string>();
-	/** Names that the node's own code has for a shape. */
+	/** The names that the node's own code uses for a shape. */
 	readonly #known = new Map<string, string>();
 	readonly texts: string[] = [];
 
@@ -80,14 +80,14 @@ class PythonTypes {
 					this.#known.set(keyOf(jsonSchema(schema, "output")), capitalized(name));
 	}
 
-	/** @param path names the type where the node's code has no name for it */
+	/** @param path names the type if the node's code has no name for it */
 	of(schema: JsonSchema, path: string): string {
 		const { type, items, properties, additionalProperties: rest } = schema;
 		const choices = schema.anyOf ?? schema.oneOf;
 		if (choices !== undefined) return this.#either(choices, path);
 		if (schema.enum !== undefined || "const" in schema)
 			return `Literal[${(schema.enum ?? [schema.const]).map(literal).join(", ")}]`;
-		// Inside the classes `list` is a method.
+		// Inside the generated classes, `list` is a method name.
 		if (schema.prefixItems !== undefined) return `List[${this.#either(schema.prefixItems, path)}]`;
 		if (type === "array") return `List[${items === undefined ? "Any" : this.of(items, path)}]`;
 		if (properties !== undefined) return this.#dictionary(schema, properties, path);
@@ -120,7 +120,7 @@ class PythonTypes {
 	}
 }
 
-/** A class cannot have a keyword for a key: the functional form can. */
+/** Writes a TypedDict. The class syntax does not allow keywords as keys, but the functional syntax does. */
 function typedDict(name: string, keys: readonly (readonly [key: string, type: string])[]): string {
 	if (keys.some(([key]) => KEYWORDS.has(key)))
 		return `${name} = TypedDict("${name}", {\n${keys.map(([key, type]) => `    "${key}": ${literal(type)},\n`).join("")}})`;

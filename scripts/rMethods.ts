@@ -1,6 +1,6 @@
 /**
- * The admin RPC's methods as R functions and as a page of R's manual, made from the registry that serves them.
- * `npm run docs` writes both files; test/scripts/docs.test.ts fails when one is out of date.
+ * Generates R functions and an R manual page for the admin RPC from its method registry. `npm run docs`
+ * writes both files, and test/scripts/docs.test.ts fails when either is out of date.
  */
 import { z } from "zod";
 import { methods } from "../node/rpc/methods/index.ts";
@@ -9,7 +9,7 @@ import type { Method } from "../node/rpc/registry.ts";
 export const R_METHODS = "sdk/r/R/methods.R";
 export const R_MANUAL = "sdk/r/man/althing_methods.Rd";
 
-/** The part of JSON Schema that zod writes for parameters. */
+/** The subset of JSON Schema that zod emits for parameters. */
 interface JsonSchema {
 	readonly type?: string;
 	readonly const?: unknown;
@@ -52,7 +52,10 @@ function signature(method: Method): string {
 	return `(${given.join(", ")})`;
 }
 
-/** R has no numbers beside vectors: what JSON has a list or an object for must be said. */
+/**
+ * R does not distinguish scalars from vectors, so values that are JSON arrays or objects must be marked
+ * explicitly.
+ */
 function sent({ name, schema }: Parameter): string {
 	const value = nameOf(name);
 	if (schema.type === "array") return `${value} = as_array(${value})`;
@@ -101,7 +104,7 @@ function typeOf(schema: JsonSchema): string {
 	return names[schema.type ?? ""] ?? "any value";
 }
 
-/** Text as R's manual pages take it. */
+/** Escapes text for R's manual pages. */
 function escaped(text: string): string {
 	return text.replaceAll(/([\\%{}])/g, "\\$1");
 }

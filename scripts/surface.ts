@@ -32,7 +32,7 @@ import { verticalJobSchema } from "../src/techniques/vertical/verticalSpec.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
-/** Files that people and programs write, by what reads them. */
+/** The schemas of the files that users and programs write, by kind of file. */
 export const writtenFiles = {
 	"node.yaml": nodeConfigSchema,
 	"federated_learning job": jobSpecSchema,
@@ -71,16 +71,16 @@ export interface Surface {
 	/** JSON Schemas. */
 	readonly files: Readonly<Record<string, unknown>>;
 	readonly methods: Readonly<Record<string, MethodSurface>>;
-	/** Of documents that are no method's result. */
+	/** The schemas of documents that are not the result of any method. */
 	readonly documents: Readonly<Record<string, unknown>>;
 	readonly exitCodes: Readonly<Record<"althing" | "althing start", Readonly<Record<string, number>>>>;
-	/** Error codes with the exit code of a command that ends with one. */
+	/** Maps each error code to the exit code of a command that fails with it. */
 	readonly errors: Readonly<Record<string, number>>;
-	/** Environment variables, metrics, types of events, files in the data directory. */
+	/** The names of environment variables, metrics, event types and files in the data directory. */
 	readonly names: readonly string[];
 }
 
-/** The surface of the code as it stands. */
+/** Returns the public surface of the current code. */
 export function surface(): Surface {
 	const source = ["bin", "crypto", "src", "protocols", "node"].flatMap(sourceTexts).join("\n");
 	const dotted = new Set([...source.matchAll(/"([a-z]+\.[a-z_]+)"/g)].map(([, word = ""]) => word));
@@ -138,7 +138,7 @@ function* commandsOf(command: Command, above: readonly string[]): Generator<[str
 
 const TOLD = new Set(["$schema", "description", "default", "title"]);
 
-/** The schema as JSON Schema, without what is for people and what is so anyway. */
+/** Converts a schema to JSON Schema, without human-readable annotations and redundant keywords. */
 function shape(schema: z.ZodType, io: "input" | "output"): unknown {
 	const says = (key: string, value: unknown) =>
 		!TOLD.has(key) && value !== false && Math.abs(Number(value)) !== Number.MAX_SAFE_INTEGER;
@@ -160,7 +160,7 @@ function sourceTexts(folder: string): string[] {
 		.map((name) => readFileSync(join(ROOT, folder, name), "utf8"));
 }
 
-/** What the docs name, of errors and of names: the rest is the code's own business. */
+/** Keeps only the errors and names that the docs mention. The rest are internal. */
 function documented(whole: Surface): Surface {
 	const text = documents()
 		.map((file) => readFileSync(file, "utf8"))
@@ -180,16 +180,19 @@ function documents(): string[] {
 	);
 }
 
-/** A file that this version ships or shows as an example, and what it is an example of. */
+/** A file that this version ships or shows as an example, and its kind. */
 export interface Example {
 	readonly from: string;
 	readonly kind: keyof typeof writtenFiles;
-	/** Of a job: hex SHA-256 of the resolved specification. */
+	/** For a job, the hex SHA-256 of the resolved specification. */
 	readonly specificationHash?: string;
 	readonly text: string;
 }
 
-/** Every whole example below configs/ and in the docs; parts of files have their keys in the schemas. */
+/**
+ * Collects every complete example under configs/ and in the docs. The keys of partial examples are covered by
+ * the schemas.
+ */
 function examples(): Example[] {
 	const configs = readdirSync(join(ROOT, "configs"), { recursive: true, encoding: "utf8" })
 		.filter((name) => name.endsWith(".yaml"))

@@ -5,7 +5,7 @@ import { build } from "rolldown";
 
 const root = join(import.meta.dirname, "..");
 
-/** In the order of the cascade: a page's own rules come last. */
+/** The style sheets in cascade order. A page's own rules come last. */
 const STYLES = ["node_modules/uplot/dist/uPlot.min.css", "web/styles/*.css", "web/pages/**/*.css"];
 
 export async function bundleWeb(directory: string): Promise<void> {

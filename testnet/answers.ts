@@ -11,7 +11,10 @@ import type { TestnetJob } from "./job.ts";
 import type { Reporter } from "./reporter.ts";
 
 const MIN_TIMEOUT_MS = 300_000;
-/** The nodes share one machine, and under MPC each one's work grows with their number. */
+/**
+ * The timeout scales with the number of nodes, because they share one machine and each node's MPC work grows
+ * with their number.
+ */
 const TIMEOUT_PER_NODE_MS = 90_000;
 
 /** @returns whether the job was completed at every organization */

@@ -12,7 +12,7 @@ import type { Organization } from "./organizations.ts";
 
 const EXECUTABLE = fileURLToPath(new URL("../bin/althing.mjs", import.meta.url));
 const START_TIMEOUT_MS = 60_000;
-/** Longer than the daemon's own drain deadline of 10 s. */
+/** Exceeds the daemon's own drain deadline of 10 s. */
 const STOP_TIMEOUT_MS = 15_000;
 const TAIL_BYTES = 4096;
 /** These settings save each node about 55 MB under load, which matters when many share a machine. */

@@ -14,7 +14,8 @@ const anyPort = () => 20_000 + Math.floor(Math.random() * 10_000);
 export async function freePort(candidate: () => number = anyPort): Promise<number> {
 	for (let attempt = 0; attempt < 50; attempt++) {
 		const port = candidate();
-		// A node listens only once it has a federation. Until then the UDP port of the same number marks it as taken.
+		// A node listens only once it has a federation. Until then, the UDP port with the same number reserves
+		// the port.
 		const claim = createSocket("udp4").unref();
 		const server = createServer();
 		try {

@@ -35,7 +35,7 @@ async function holdRounds({ daemons, rounds, phaseTimeoutMs }: Paced, signal: Ab
 	while (!signal.aborted && rounds.latest !== undefined) {
 		const { round, survivors, coordinator } = rounds.latest;
 		const awaited = stayed.filter(({ peer }) => peer !== coordinator && survivors.includes(peer));
-		// A round is reported when the next one is under way.
+		// A round is reported while the next one is already running.
 		rounds.slowed.add(round + 1).add(round + 2);
 		const resume = awaited[round % awaited.length]?.suspend();
 		await sleep(holdMs, undefined, { signal }).finally(resume);

@@ -16,7 +16,7 @@ export interface RoundCosts {
 	readonly bytesSent: number;
 	readonly bytesReceived: number;
 	readonly cpuSeconds: number | undefined;
-	/** The longest that any node waited. */
+	/** The longest wait of any node. */
 	readonly seconds: number;
 }
 

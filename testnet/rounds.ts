@@ -53,7 +53,7 @@ export class Rounds {
 		return this.#byRound.get(round) ?? new Map();
 	}
 
-	/** All rounds, ascending. */
+	/** All round numbers, in ascending order. */
 	get agreed(): readonly number[] {
 		return [...this.#byRound.keys()].sort((a, b) => a - b);
 	}

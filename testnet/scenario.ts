@@ -184,7 +184,7 @@ function bringBack(stage: Stage, incidents: Incidents, daemons: readonly Daemon[
 	});
 }
 
-/** Waits a moment instead of waiting for rounds, which may need the nodes that are down. */
+/** Waits briefly instead of waiting for rounds, which may need the nodes that are down. */
 async function briefly({ daemons, reporter, signal }: Stage, down: number): Promise<void> {
 	const running = daemons.length - down;
 	reporter.say(

@@ -118,7 +118,7 @@ function refusalOf(spec: ResolvedSpecification, charter: Charter): AlthingError 
 	}
 }
 
-/** `3 to 5, 8` for 3, 4, 5 and 8. */
+/** Formats sizes as ranges, such as `3 to 5, 8` for 3, 4, 5 and 8. */
 function ranges(sizes: readonly number[]): string {
 	const firsts = sizes.filter((size) => !sizes.includes(size - 1));
 	const lasts = sizes.filter((size) => !sizes.includes(size + 1));

@@ -54,7 +54,7 @@ export interface Outcome {
 	readonly perRound: {
 		readonly bytesSent: number;
 		readonly bytesReceived: number;
-		/** 4 bytes for each parameter. */
+		/** The baseline size, at 4 bytes per parameter. */
 		readonly naiveBytes: number;
 		readonly cpuSeconds: number | undefined;
 		readonly seconds: number;

@@ -16,7 +16,7 @@ const significant = new Intl.NumberFormat("en", { maximumSignificantDigits: 3 })
 /** `12,345` */
 export const formatCount = orMissing<number>(whole.format);
 
-/** Three significant digits, for an epsilon, a delta or a loss: `0.123`, `1e-6`, `1,234`. */
+/** Formats an epsilon, a delta or a loss to three significant digits: `0.123`, `1e-6`, `1,234`. */
 export const formatNumber = orMissing((value: number) => {
 	if (value !== 0 && Math.abs(value) < 1e-3) return Number(value.toPrecision(3)).toExponential();
 	return (Math.abs(value) >= 100 ? whole : significant).format(value);
@@ -25,7 +25,7 @@ export const formatNumber = orMissing((value: number) => {
 /** Formats a fraction from 0 to 1: `93.4%`. */
 export const formatPercent = orMissing((share: number) => `${Number((100 * share).toFixed(1))}%`);
 
-/** In decimal units: `1.23 MB`. */
+/** Formats a size in decimal units: `1.23 MB`. */
 export const formatBytes = orMissing((bytes: number) => {
 	const units = ["B", "kB", "MB", "GB", "TB"];
 	const power = units.findLastIndex((_, power) => power === 0 || bytes >= 0.9995 * 1000 ** power);
@@ -42,7 +42,7 @@ export const formatDuration = orMissing((seconds: number) => {
 	return `${whole.format(seconds / 86_400)} days`;
 });
 
-/** In the browser's time zone: `2026-03-01 14:05:09`. */
+/** Formats a time in the browser's time zone: `2026-03-01 14:05:09`. */
 export const formatTime = orMissing((at: string | number) => {
 	const date = new Date(at);
 	const local = new Date(date.getTime() - 60_000 * date.getTimezoneOffset());
@@ -54,7 +54,7 @@ export const formatDate = orMissing((at: string | number) =>
 	typeof at === "string" && at.length === 10 ? at : formatTime(at).slice(0, 10),
 );
 
-/** `3 min ago`, `in 12 days` */
+/** Formats a time relative to now: `3 min ago`, `in 12 days`. */
 export function formatRelative(at: string | number, nowMs: number): string {
 	const seconds = (new Date(at).getTime() - nowMs) / 1000;
 	if (Math.abs(seconds) < 60) return "just now";

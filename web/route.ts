@@ -6,12 +6,12 @@
 export interface Route {
 	/** The first path segment; empty for the overview. */
 	readonly page: string;
-	/** The segments after it, decoded. */
+	/** The decoded path segments after the first. */
 	readonly path: readonly string[];
 	readonly query: URLSearchParams;
 }
 
-/** `href(["jobs", id], { tab: "rounds" })`. Segments may be any text. */
+/** Builds a link, as in `href(["jobs", id], { tab: "rounds" })`. Segments may contain any text. */
 export function href(segments: readonly string[], query: Readonly<Record<string, string>> = {}): string {
 	const search = new URLSearchParams(query).toString();
 	return `#/${segments.map(encodeURIComponent).join("/")}${search && `?${search}`}`;

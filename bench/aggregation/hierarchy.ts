@@ -154,7 +154,7 @@ async function measure(setting: HierarchySetting, threads: number) {
 	};
 }
 
-/** Each thread takes one cohort after the other. */
+/** Runs the cohorts. Each thread processes one cohort at a time. */
 async function runCohorts(
 	setting: HierarchySetting,
 	threads: number,

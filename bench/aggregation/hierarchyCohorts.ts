@@ -33,7 +33,7 @@ function run(cohort: number): CohortReport {
 	const base = usedBytes();
 	let peak = 0;
 	const network = new HierarchyNetwork({
-		// A network of its own each, all from the one seed.
+		// Each cohort has its own network, derived from the same seed.
 		seed: setting.seed * 1009 + cohort,
 		speed: setting.speed,
 		react: (member, output) => {
@@ -96,7 +96,7 @@ function run(cohort: number): CohortReport {
 	};
 }
 
-/** Spread over the cohort, its coordinator spared. */
+/** Picks dropouts spread across the cohort, sparing its coordinator. */
 function dropouts(members: readonly PeerId[], coordinator: PeerId, share: number): ReadonlySet<PeerId> {
 	const count = Math.floor(share * members.length + 1e-9);
 	const others = members.filter((peer) => peer !== coordinator);
@@ -105,7 +105,10 @@ function dropouts(members: readonly PeerId[], coordinator: PeerId, share: number
 	);
 }
 
-/** What all members together would have computed themselves, but for the signatures in it. */
+/**
+ * Returns the total time that the members saved by sharing computations, excluding signature
+ * checks.
+ */
 function sparedSeconds({ asked, costs }: SharedComputations): number {
 	let seconds = 0;
 	for (const [kind, { computed, seconds: spent, signaturesChecked }] of costs) {

@@ -21,13 +21,13 @@ import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
 import { decodeSumMessage, encodeSumMessage } from "./secaggSetting.ts";
 
 export interface LinkSpeed {
-	/** Median of the one-way latency; a sixth of all take longer than twice this. */
+	/** The median one-way latency. A sixth of all messages take more than twice as long. */
 	readonly latencyMs: number;
-	/** Of every member's uplink. */
+	/** The bandwidth of each member's uplink. */
 	readonly megabitsPerSecond: number;
 }
 
-/** A member's part in its cohort's sum, or above that. */
+/** A member's state machine: for its cohort's sum, or for the levels above it. */
 type Part = SecureSum | RootSum;
 
 /** ln 2: one standard deviation of the logarithm doubles the latency. */
@@ -37,7 +37,10 @@ export interface MemberOnNetwork {
 	readonly peer: PeerId;
 	machine: Part | undefined;
 	cpuSeconds: number;
-	/** What was read and unmasked once for all, and would be this member's own work elsewhere. */
+	/**
+	 * Time spent decoding and unmasking once for all members, which this member would spend itself in a real
+	 * deployment.
+	 */
 	sharedSeconds: number;
 	verifications: number;
 	sentBytes: number;
@@ -97,7 +100,7 @@ export class HierarchyNetwork {
 		});
 	}
 
-	/** The member is gone; those told of it learn it as from a broken link. */
+	/** Removes a member. The peers in `told` see a broken link. */
 	lose(member: MemberOnNetwork, told: readonly PeerId[]): void {
 		member.machine = undefined;
 		for (const peer of told) {
@@ -123,7 +126,10 @@ export class HierarchyNetwork {
 		}
 	}
 
-	/** Steps a member's machine: not before it is ready, and it is busy for as long as the step takes. */
+	/**
+	 * Steps a member's machine once the member is ready, and keeps the member busy for the duration of the
+	 * step.
+	 */
 	step(member: MemberOnNetwork, run: (machine: Part) => RoundEffects): void {
 		if (member.machine === undefined) return;
 		if (member.readyMs > this.nowMs) {
@@ -177,7 +183,7 @@ export class HierarchyNetwork {
 	#send(member: MemberOnNetwork, to: PeerId, message: RoundMessage, blob: Uint8Array | undefined): void {
 		const receiver = this.members.get(to);
 		if (receiver === undefined) return;
-		// One message to many is encoded once here; its author pays for it each time.
+		// A message to many peers is encoded once here, but its author is charged for each copy.
 		const before = process.threadCpuUsage();
 		if (this.#encoded?.message !== message) this.#encoded = { message, bytes: encodeSumMessage(message) };
 		this.#busy(member, secondsSince(before));
@@ -197,7 +203,7 @@ export class HierarchyNetwork {
 		});
 	}
 
-	/** What one message to many says is read once here. */
+	/** Decodes a message. A message to many peers is decoded only once. */
 	#decode(member: MemberOnNetwork, bytes: Uint8Array): RoundMessage {
 		const known = this.#decoded.get(bytes);
 		if (known !== undefined) {
@@ -224,7 +230,7 @@ export class HierarchyNetwork {
 		});
 	}
 
-	/** Log-normal, by Box and Muller. */
+	/** Samples a log-normal latency with the Box-Muller transform. */
 	#latency(): number {
 		const radius = Math.sqrt(-2 * Math.log(1 - this.#random()));
 		return this.#speed.latencyMs * Math.exp(SPREAD * radius * Math.cos(2 * Math.PI * this.#random()));

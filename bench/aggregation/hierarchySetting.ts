@@ -16,7 +16,7 @@ export interface HierarchySetting {
 	readonly cohorts: readonly AssignedCohort[];
 	readonly length: number;
 	readonly modulusBits: number;
-	/** Share of each cohort that is lost once it is masked against. */
+	/** The fraction of each cohort that drops out after the others have masked against it. */
 	readonly dropout: number;
 	readonly speed: LinkSpeed;
 	readonly seed: number;
@@ -26,10 +26,10 @@ export interface HierarchySetting {
 export interface CohortReport {
 	readonly cohort: number;
 	readonly members: number;
-	/** Virtual time at which its last member had the sum. */
+	/** The virtual time at which the cohort's last member had the sum. */
 	readonly virtualMs: number;
 	readonly wallSeconds: number;
-	/** Means over the survivors, and the coordinator's. */
+	/** Means over the survivors, followed by the coordinator's values. */
 	readonly cpuSeconds: number;
 	readonly aloneSeconds: number;
 	readonly bytes: number;
@@ -37,20 +37,20 @@ export interface CohortReport {
 	readonly coordinatorBytes: number;
 	readonly coordinatorPeakMiB: number;
 	readonly faults: number;
-	/** The same at all of them. */
+	/** The sum, which is the same at all survivors. */
 	readonly sum: OwnSum;
-	/** When each survivor had it. */
+	/** The time at which each survivor had the sum. */
 	readonly summedMs: readonly (readonly [PeerId, number])[];
 }
 
 const FEDERATION = "be".repeat(32);
 
-/** Who leads a cohort's sum, and speaks for it. */
+/** Returns the member that leads a cohort's sum and speaks for the cohort. */
 export function speakerOf({ electorate }: AssignedCohort): PeerId {
 	return electorate.members[0] as PeerId;
 }
 
-/** The cohorts' speakers combine in turn. */
+/** Returns the combiner of an iteration. The cohorts' speakers take turns. */
 export function combinerOf({ cohorts }: HierarchySetting, iteration = 0): PeerId {
 	return speakerOf(cohorts[iteration % cohorts.length] as AssignedCohort);
 }
@@ -59,7 +59,7 @@ function keyOf(setting: HierarchySetting, index: number): SigningKey {
 	return signingKeyFromSeed(setting.seeds[index] as Uint8Array);
 }
 
-/** A member's part in the sum of its cohort. */
+/** Creates a member's state machine for its cohort's sum. */
 export function cohortSumOf(
 	setting: HierarchySetting,
 	index: number,
@@ -91,7 +91,7 @@ export function cohortSumOf(
 	});
 }
 
-/** A member's way from its cohort's sum to the root. */
+/** Creates a member's state machine for the path from its cohort's sum to the root. */
 export function rootSumOf(
 	setting: HierarchySetting,
 	index: number,

@@ -16,7 +16,7 @@ interface Options {
 	readonly threads: readonly number[];
 }
 
-/** A new charter's: what a federation runs with unless it agrees on something else. */
+/** The default rules of a new charter. */
 const RULES = rulesSchema.parse({});
 const MIB = 2 ** 20;
 
@@ -138,7 +138,10 @@ function peaksOf({ shared, rows, coordinator }: CohortRun): Row {
 	};
 }
 
-/** Seconds that a participant was spared because another of its thread had computed the same, by kind. */
+/**
+ * Returns, by kind, the seconds that a participant saved because another one on its thread had done the same
+ * computation.
+ */
 function sharedSeconds(
 	run: CohortRun,
 	rows: CohortRun["rows"],

@@ -33,12 +33,15 @@ export interface CohortRun {
 		readonly seconds: Readonly<Record<string, number>>;
 		readonly sent: number;
 		readonly received: number;
-		/** Heap and buffers of the coordinator's thread above what it had before, at most. */
+		/** The peak heap and buffer memory of the coordinator's thread, above its baseline. */
 		readonly peakMiB: number;
 	};
 }
 
-/** @param measuresMemory by collecting garbage again and again, which makes the run's times worthless; else peaks are 0 */
+/**
+ * @param measuresMemory measures memory by collecting garbage repeatedly, which invalidates the run's
+ *   timings; without it, peaks are 0
+ */
 export async function runCohort(
 	setting: Setting,
 	threads: number,
@@ -60,7 +63,10 @@ export async function runCohort(
 	}
 }
 
-/** A thread that plays hundreds of participants keeps hundreds of times what one keeps: fewer, longer collections. */
+/**
+ * A thread that simulates hundreds of participants retains hundreds of times as much data, so it runs fewer,
+ * longer collections.
+ */
 const YOUNG_MIB = 96;
 
 class Coordination {
@@ -223,15 +229,22 @@ function report(worker: Worker): Promise<Extract<FromParticipants, { kind: "repo
 	});
 }
 
-// By default V8 goes through a thread's whole heap for every 64 MiB of buffers, which here is that of hundreds of nodes.
+// By default, V8 scans a thread's whole heap after every 64 MiB of buffers, and here that heap holds hundreds
+// of nodes.
 setFlagsFromString("--external-memory-accounted-in-global-limit");
 
-/** Advert, sharing, input, vote: what a participant checks of one neighbour in a round, at least. */
+/**
+ * The minimum number of signatures that a participant checks per neighbor and round: advert, sharing, input
+ * and vote.
+ */
 const SIGNATURES_OF_A_KEY = 4;
 
-/** What one signature check costs a running node now, in seconds, with its share of reading a key never seen before. */
+/**
+ * Measures the seconds that one signature check costs a running node, including its share of parsing a new
+ * key.
+ */
 export function verificationSeconds(): number {
-	// The first ones have the code compiled.
+	// Warm up, so that the code is compiled.
 	secondsOfChecks(300);
 	return secondsOfChecks(300);
 }

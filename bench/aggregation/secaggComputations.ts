@@ -7,7 +7,7 @@ import type { PublicComputation, PublicComputations } from "../../protocols/aggr
 
 export interface ComputationCost {
 	computed: number;
-	/** Of the computed, in all; the signature checks among them apart. */
+	/** The total CPU time of the computed results, including the checks counted in `signaturesChecked`. */
 	seconds: number;
 	signaturesChecked: number;
 }
@@ -19,10 +19,13 @@ interface Known {
 	readonly signaturesAsked: number;
 }
 
-/** Bytes of an input that its fingerprint is made of. */
+/** The number of an input's bytes that are sampled for its fingerprint. */
 const SAMPLES = 32;
 
-/** Narrows the search, at a small part of a hash's cost, which no node pays; inputs are then compared whole. */
+/**
+ * Narrows the search at a fraction of the cost of a hash, which a real node does not pay. Inputs are then
+ * compared in full.
+ */
 function fingerprintOf(inputs: readonly Uint8Array[]): number {
 	let fingerprint = 0;
 	for (const input of inputs) {
@@ -39,7 +42,7 @@ function areEqual(a: readonly Uint8Array[], b: readonly Uint8Array[]): boolean {
 
 export class SharedComputations implements PublicComputations {
 	readonly costs = new Map<PublicComputation, ComputationCost>();
-	/** Results asked for so far. */
+	/** The number of results requested so far, by kind. */
 	readonly asked = new Map<PublicComputation, number>();
 	readonly #known = new Map<number, Known[]>();
 
@@ -50,7 +53,7 @@ export class SharedComputations implements PublicComputations {
 		const similar = this.#known.get(fingerprint) ?? [];
 		const known = similar.find((one) => one.kind === kind && areEqual(one.inputs, given));
 		if (known !== undefined) {
-			// Whoever computes for itself asks for them, too.
+			// A node that computed the result itself would request these signature checks too.
 			verification.asked += known.signaturesAsked;
 			return known.result as T;
 		}

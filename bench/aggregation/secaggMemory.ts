@@ -2,7 +2,7 @@
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
-/** Looks at the memory in use in the time that as many messages arrive as there are participants. */
+/** The number of memory samples taken while one message per participant arrives. */
 const LOOKS = 3;
 
 setFlagsFromString("--expose-gc");
@@ -14,16 +14,19 @@ export class ThreadMemory {
 	#peakBytes = 0;
 	#events = 0;
 
-	/** From here on, what the thread held before is not counted. @param participants that send something in each stage */
+	/**
+	 * Sets the baseline. Memory that the thread already holds is not counted.
+	 * @param participants the number of participants that send something in each stage
+	 */
 	constructor(participants: number) {
 		this.#every = Math.ceil(participants / LOOKS);
 	}
 
-	/** To be called for every message and every piece of work. */
+	/** Call this for every message and every task. */
 	look(): void {
 		if (this.#events++ % this.#every !== 0) return;
 		const { used_heap_size, external_memory } = getHeapStatistics();
-		// What is below the peak with its garbage is below it without.
+		// If usage including garbage is below the peak, there is no need to collect.
 		if (used_heap_size + external_memory > this.#peakBytes)
 			this.#peakBytes = Math.max(this.#peakBytes, usedBytes());
 	}
@@ -33,9 +36,9 @@ export class ThreadMemory {
 	}
 }
 
-/** Heap and buffers of this thread. */
+/** Returns the heap and buffer memory of this thread. */
 function usedBytes(): number {
-	// Buffers that one collection finds dead are counted until the next.
+	// Buffers that one collection finds unreachable are still counted until the next collection.
 	collectGarbage();
 	collectGarbage();
 	const { heapUsed, external } = process.memoryUsage();

@@ -1,6 +1,6 @@
 /**
- * Worker thread of the secagg bench: some participants' sessions, driven by messages in bytes. Nothing waits
- * for a timer: a member that is gone is reported, as the network does.
+ * The worker thread of the secagg benchmark. It runs the sessions of some participants, driven by encoded
+ * messages. Nothing waits for a timer: a member that drops out is reported, as it is by the real network.
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { releaseMemory } from "../../crypto/encoding/releaseMemory.ts";
@@ -68,17 +68,20 @@ export interface ParticipantRow {
 	readonly asked: Readonly<Partial<Record<PublicComputation, number>>>;
 }
 
-/** What was computed once for all participants of a thread. */
+/** The cost of the computations that ran once for all participants of a thread. */
 export interface SharedCost {
 	readonly unmaskSeconds: number;
 	readonly unmasked: number;
 	readonly verificationsComputed: number;
-	/** Heap and buffers above what was there before, of all participants of the thread together, at most. */
+	/** The peak heap and buffer memory of all the thread's participants together, above the baseline. */
 	readonly peakMiB: number;
 	readonly computations: readonly (ComputationCost & { readonly kind: PublicComputation })[];
 }
 
-/** Packets that reach the coordinator together: as on a network, it is not handed hundreds of vectors at a time. */
+/**
+ * The number of packets that reach the coordinator together. As on a real network, it does not receive
+ * hundreds of vectors at a time.
+ */
 const SENT_AT_ONCE = 8;
 
 const { setting, indices, measuresMemory } = workerData as {
@@ -96,7 +99,7 @@ const unmaskings: { readonly packed: Uint8Array; readonly result: AggregationTas
 const memory = measuresMemory ? new ThreadMemory(indices.length) : undefined;
 const shared = { unmaskSeconds: 0, unmasked: 0 };
 let expected: Uint32Array | undefined;
-/** To participants of this thread: they get bytes like everybody. */
+/** Packets for participants on this thread, which receive encoded bytes like all others. */
 const local: Packet[] = [];
 let outgoing: Packet[] = [];
 let gone: number[] = [];
@@ -163,7 +166,7 @@ port.on("message", (message: ToParticipants) => {
 port.postMessage({ kind: "ready" } satisfies FromParticipants);
 
 function deliverAll(): void {
-	// What is delivered may add to the list.
+	// Delivering a packet may append to the list.
 	for (let next = 0; next < local.length; next++) {
 		deliver(local[next] as Packet);
 		if (outgoing.length >= SENT_AT_ONCE) post();
@@ -172,7 +175,7 @@ function deliverAll(): void {
 	post();
 }
 
-/** Hands on what there is to send. */
+/** Posts any pending output. */
 function post(): void {
 	if (outgoing.length + gone.length + released === 0) return;
 	const sent: FromParticipants = { kind: "sent", packets: outgoing, gone, released };
@@ -258,7 +261,7 @@ function unmasked(task: Extract<AggregationTask, { kind: "unmask" }>): Aggregati
 	return result;
 }
 
-/** Compared once a thread, in full. */
+/** Checks the sum. The full comparison runs once per thread. */
 function isExpected(sum: Uint32Array): boolean {
 	if (expected === sum) return true;
 	const survivors = setting.seeds.map((_, index) => index).filter((index) => !dropped.has(index));

@@ -22,12 +22,15 @@ export interface Packet {
 	readonly to: PeerId;
 	readonly body: Uint8Array;
 	readonly blob?: Uint8Array | undefined;
-	/** No other packet has this body: it is moved between threads, and given back once it is read. */
+	/**
+	 * Whether no other packet shares this body, so that it can be transferred between threads and freed once it
+	 * is read.
+	 */
 	readonly isOnly?: boolean;
 }
 
 export interface Setting {
-	/** Identity seeds, in the order of their peer ids; the first coordinates. */
+	/** Identity seeds, in the order of their peer ids. The first member is the coordinator. */
 	readonly seeds: readonly Uint8Array[];
 	readonly peers: readonly PeerId[];
 	readonly corruption: number;
@@ -36,7 +39,7 @@ export interface Setting {
 	readonly graphSeed: Uint8Array;
 	readonly length: number;
 	readonly modulusBits: number;
-	/** Indices of members that are lost once they are masked against. */
+	/** The indices of the members that drop out after the others have masked against them. */
 	readonly dropped: readonly number[];
 }
 
@@ -80,7 +83,7 @@ export function settingOf(options: {
 
 const sharedElectorates = new WeakMap<Setting, Electorate>();
 
-/** One member's sum; the first member leads. Everybody has a link to everybody. */
+/** Creates one member's aggregation. The first member leads, and all members are connected to each other. */
 export function sumOf(
 	setting: Setting,
 	self: SigningKey,
@@ -126,7 +129,7 @@ export function decodeSumMessage(bytes: Uint8Array): RoundMessage {
 	return sumMessageSchema.parse(decodeCanonical(bytes, bytes.length));
 }
 
-/** A member's input: anybody can tell what the sum has to be ({@link isSumOf}). */
+/** Returns a member's input, chosen so that the expected sum is easy to compute ({@link isSumOf}). */
 export function inputOf(
 	index: number,
 	{ length, modulusBits }: Pick<Setting, "length" | "modulusBits">,
@@ -138,7 +141,7 @@ export function inputOf(
 	return values;
 }
 
-/** True for the sum of the inputs of these members. */
+/** Whether `sum` is the sum of these members' inputs. */
 export function isSumOf(
 	indices: readonly number[],
 	sum: Uint32Array,

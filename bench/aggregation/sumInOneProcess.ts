@@ -21,7 +21,7 @@ export type ReleasedSum = Extract<SumOutput, { kind: "released" }>;
 type Simulation = MachineSimulation<RoundMessage, AggregationTask, AggregationTaskResult, SumOutput>;
 
 export interface SumSetting {
-	/** In the order of their peer ids; the last one leads. */
+	/** The members' keys, in the order of their peer ids. The last member leads. */
 	readonly keys: readonly SigningKey[];
 	readonly corruption: number;
 	readonly rules: Omit<
@@ -34,7 +34,7 @@ export interface SumSetting {
 	readonly watch?: (simulation: Simulation) => void;
 }
 
-/** @returns what each member released, in their order; undefined where one released nothing */
+/** @returns each member's released sum, in order; undefined for a member that released none */
 export function sumInOneProcess(setting: SumSetting): (ReleasedSum | undefined)[] {
 	const { keys, corruption, rules, input, watch } = setting;
 	const peers = keys.map(({ peer }) => peer);

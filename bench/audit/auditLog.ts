@@ -1,4 +1,4 @@
-/** The audit log of a store on this machine's disk: writing, starting and searching. */
+/** Benchmarks the audit log of a store on this machine's disk: writing, start-up and searching. */
 import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -25,7 +25,7 @@ interface Options {
 
 type Figures = Readonly<Record<string, Cell>>;
 
-/** Of the numbers that are compared: as many AND gates each. */
+/** The bit width of the compared numbers, which is also the number of AND gates per comparison. */
 const BITS = 32;
 
 export const circuits: Bench<Options> = {

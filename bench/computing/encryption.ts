@@ -74,7 +74,7 @@ async function trainingOf(set: string, steps: number): Promise<Readonly<Record<s
 		training: { steps, batch: Math.min(512, Math.floor(dataset.rows * 0.75)) },
 		privacy: { mechanism: "none" },
 	});
-	// The same at both: the files are ordered by class.
+	// Use the same permutation at both organizations. It is needed because the files are sorted by class.
 	const order = Array.from({ length: dataset.rows }, (_, i) => (i * 7919) % dataset.rows);
 	const half = Math.ceil(dataset.columns.length / 2);
 	const digest = randomBytes(32);
@@ -199,7 +199,7 @@ async function productOf(securityBits: 128 | 192, columns: number): Promise<Read
 	};
 }
 
-/** Two organizations: with more of them, checks and bytes are those for each other one. */
+/** Measures two organizations. With more, the checks and bytes apply per other organization. */
 async function sumOf(securityBits: 128 | 192): Promise<Readonly<Record<string, Cell>>> {
 	const context = { securityBits, common: randomBytes(32) };
 	const ownMs: number[] = [];

@@ -10,13 +10,13 @@ export interface GarbledCost {
 	readonly cpuSeconds: number;
 	readonly wallSeconds: number;
 	readonly turns: number;
-	/** Sent by the party that sends most. */
+	/** The bytes sent by the party that sends the most. */
 	readonly bytes: number;
 }
 
 /**
  * @param inputs by party
- * @param delayMs from sending to hearing, in every turn
+ * @param delayMs the one-way delay in every turn
  */
 export async function garbleInOneProcess(
 	written: WrittenCircuit,

@@ -27,8 +27,9 @@ interface Options {
 type Row = Readonly<Record<string, Cell>>;
 
 /**
- * Microseconds of CPU for one multiplication and party, and bytes that a party sends for it: 5 million products modulo
- * a prime of 128 bits, TLS on one machine, AMD EPYC, by https://github.com/data61/MP-SPDZ as of 2026-06-03.
+ * Reference measurements: CPU microseconds and bytes sent per multiplication and party. They are for 5
+ * million products modulo a 128-bit prime, over TLS on one AMD EPYC machine, with
+ * https://github.com/data61/MP-SPDZ as of 2026-06-03.
  */
 const MP_SPDZ: readonly { readonly parties: number; readonly engine: string; readonly figures: Row }[] = [
 	{ parties: 3, engine: "MP-SPDZ shamir, unchecked", figures: { "CPU us": 0.45, bytes: 16 } },
@@ -87,7 +88,7 @@ export const mpc: Bench<Options> = {
 	},
 };
 
-/** Products of shares with no more than what makes them. */
+/** Measures bare multiplication of shares, without any checks. */
 function multiplyUnchecked(parties: number, products: number): Row {
 	const threshold = Math.floor((parties - 1) / 2);
 	const seeds = Array.from({ length: parties }, () => randomBytes(32));
@@ -130,7 +131,7 @@ async function multiplySession(parties: number, products: number): Promise<Row> 
 	};
 }
 
-/** No Python is as good as none with MPyC; a script that fails is not. */
+/** Measures MPyC. A missing Python is treated like a missing MPyC, but a failing script is an error. */
 async function multiplyInPython(parties: number, products: number, python: string): Promise<Row> {
 	const script = fileURLToPath(new URL("mpc.py", import.meta.url));
 	let report: { readonly version?: string; readonly seconds?: number } = {};

@@ -113,7 +113,7 @@ async function garbledCostOf(
 	delayMs: number,
 ): Promise<Readonly<Record<string, Cell>>> {
 	const program = garbledProgramOf(spec);
-	// A median is of two organizations' records; others only compute.
+	// A median covers the records of two organizations. Any others only compute.
 	const contributors = program.name === "median" ? 2 : sites.length;
 	const circuit = new ProgramCircuit(contributors, sites.length as PartyCount);
 	program.write(spec.program, circuit);

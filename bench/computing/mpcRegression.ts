@@ -8,13 +8,13 @@ import { computeInOneProcess } from "./partiesInOneProcess.ts";
 const PARTIES = 3;
 const SITES = 2;
 const ROWS = 1024;
-/** The last one is the intercept's. */
+/** The number of columns, of which the last is the intercept. */
 const COLUMNS = 32;
 const STEPS = 16;
-/** The program's, for a feature. */
+/** The program's fixed-point representation of 1 for a feature. */
 const ONE = 2 ** 12;
 
-/** 16 steps of descent over eight batches of 1024 records with 31 features. */
+/** Runs 16 gradient descent steps over eight batches of 1024 records with 31 features. */
 export async function trainRegression(delayMs: number): Promise<Readonly<Record<string, Cell>>> {
 	const choice = logisticRegression.schema.parse({
 		name: "logistic_regression",
@@ -29,7 +29,7 @@ export async function trainRegression(delayMs: number): Promise<Readonly<Record<
 		batches: 8,
 	});
 	const stage = new StageCircuit("p127", { parties: PARTIES, contributors: SITES, isPrivate: false });
-	// Its features are all named in the choice.
+	// The choice names all features, so no schema is needed.
 	for (const write of logisticRegression.stages(choice, {} as DatasetSchema)) write(stage);
 	const inputs = Array.from({ length: PARTIES }, (_, party) => (party < SITES ? records(party) : {}));
 	const { prepared, cost } = await computeInOneProcess(stage.build(), inputs, delayMs);
@@ -47,7 +47,7 @@ export async function trainRegression(delayMs: number): Promise<Readonly<Record<
 	};
 }
 
-/** What a site shares: features that are higher where the label is 1. */
+/** Generates an organization's input, with features that are higher where the label is 1. */
 function records(site: number): Readonly<Record<string, Float64Array>> {
 	const rows = ROWS / SITES;
 	const labelOf = (row: number) => (row + site) % 2;

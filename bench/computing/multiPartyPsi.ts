@@ -10,13 +10,15 @@ import { cpuSeconds } from "../bench.ts";
 
 interface Cost {
 	readonly cpuSeconds: number;
-	/** To each other organization it speaks with. */
+	/** The bytes sent to each organization that it communicates with. */
 	readonly sentBytes: number;
 }
 
 /**
- * @param hashes of each organization's keys, 32 bytes each, as many everywhere
- * @param atLeast organizations that have to have a key; the first one alone finds them then
+ * @param hashes the hashes of each organization's keys, 32 bytes each, with the same count at every
+ *   organization
+ * @param atLeast the number of organizations that must have a key; if set, only the first organization finds
+ *   the matches
  */
 export function compareMany(
 	hashes: readonly Uint8Array[],
@@ -24,7 +26,7 @@ export function compareMany(
 ): {
 	readonly common: number;
 	readonly hub: Cost;
-	/** Of the second one; all others do the same. */
+	/** The cost for the second organization. All others do the same work. */
 	readonly other: Cost;
 } {
 	const cpu = hashes.map(() => 0);

@@ -12,20 +12,20 @@ import {
 } from "../../src/techniques/mpc/execution/party.ts";
 
 export interface Cost {
-	/** Of all parties together, what starting the process took aside. */
+	/** The CPU time of all parties together, excluding process start-up. */
 	readonly cpuSeconds: number;
 	readonly wallSeconds: number;
 	readonly rounds: number;
-	/** That the party sent that sends most. */
+	/** The bytes sent by the party that sends the most. */
 	readonly bytes: number;
 }
 
 type Inputs = Readonly<Record<string, Float64Array>>;
 
 /**
- * One stage of a program.
+ * Runs one stage of a program.
  * @param inputs by party
- * @param delayMs from sending to hearing, in every round
+ * @param delayMs the one-way delay in every round
  */
 export async function computeInOneProcess(
 	circuit: Circuit,
@@ -35,7 +35,7 @@ export async function computeInOneProcess(
 ): Promise<{ readonly computed: readonly Computed[]; readonly prepared: Cost; readonly cost: Cost }> {
 	const threshold = thresholdAmong(circuit.parties);
 	const context = randomBytes(32);
-	// Loading it is part of starting the process.
+	// Loading the ring counts as process start-up.
 	const ring = await ringFor([circuit]);
 	const parties = Array.from(
 		{ length: circuit.parties },

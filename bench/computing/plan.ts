@@ -35,7 +35,7 @@ interface Case {
 	readonly job: OpenJob;
 	readonly participants: number;
 	readonly records: number;
-	/** Carries the job out, with records. */
+	/** Runs the job on actual records. */
 	run(protocol: string): Promise<Effort>;
 }
 
@@ -77,7 +77,7 @@ export const plan: Bench<Options> = {
 	},
 };
 
-/** @param efforts of the job by protocol, as far as it was carried out */
+/** @param efforts the job's measured effort for each protocol that has been run */
 async function planned(one: Case, link: Link, efforts: Map<string, Effort>): Promise<Record<string, Cell>> {
 	const { job, participants, records } = one;
 	const who = { participants, corruption: 0, minimumSurvivors: participants };
@@ -129,7 +129,7 @@ function* chunksOf(hashes: Uint8Array): Generator<Uint8Array> {
 	for (let at = 0; at < hashes.length; at += 32 * CHUNK_KEYS) yield hashes.slice(at, at + 32 * CHUNK_KEYS);
 }
 
-/** One organization's part: the other does the same at the same time. */
+/** Measures one organization's work. The other does the same work concurrently. */
 async function blinded(job: LocalJob<PsiJob, PsiPlan>, hashes: Uint8Array): Promise<Effort> {
 	const blind = randomBytes(32);
 	let bytes = 0;

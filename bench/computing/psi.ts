@@ -37,7 +37,7 @@ interface Answer {
 	readonly proof: Uint8Array;
 }
 
-/** As a node has them on the disk. */
+/** An organization whose data is stored on disk, as at a node. */
 class Organization {
 	readonly job: LocalJob<PsiJob, PsiPlan>;
 	readonly files: TagFiles;
@@ -91,7 +91,7 @@ class Organization {
 		return tags;
 	}
 
-	/** As {@link blindAgain}, with proofs, to whoever has committed to these points. */
+	/** Like {@link blindAgain}, but with proofs, for the party that has committed to these points. */
 	async answer(others: readonly Uint8Array[]): Promise<Answer[]> {
 		const tree = merkleTree(others);
 		const theirs = { root: tree.root, chunks: others.length };
@@ -104,7 +104,11 @@ class Organization {
 		return answers;
 	}
 
-	/** @param shown own keys @param by who has answered @returns tags */
+	/**
+	 * @param shown this organization's keys
+	 * @param by the organization that answered
+	 * @returns the tags
+	 */
 	async confirm(
 		shown: readonly Uint8Array[],
 		answers: readonly Answer[],
@@ -137,7 +141,7 @@ class Organization {
 		return hashesFrom(this.#directory, 0, this.#chunks * CHUNK_KEYS);
 	}
 
-	/** @param common places of own keys, as bits */
+	/** @param common a bitmap of the indices of this organization's keys in the intersection */
 	write(common: Uint8Array): Promise<CommonRecords> {
 		const request = { directory: this.#directory, records: this.#records, common, ...this.#hashing };
 		return writeCommonRecords(this.#blocks(), { ...request, path: join(this.#directory, "common.csv") });
@@ -152,7 +156,7 @@ class Organization {
 	}
 }
 
-/** One organization's side of an exchange with another that has as many keys. */
+/** Measures one organization's side of an exchange with another that has the same number of keys. */
 export async function curveRow(
 	count: number,
 	protocol: "x25519" | "ristretto255",
@@ -199,7 +203,7 @@ function areTags(list: readonly (Uint8Array | Answer)[]): list is readonly Uint8
 	return list[0] instanceof Uint8Array;
 }
 
-/** The same by oblivious transfer. */
+/** Measures the same exchange with oblivious transfer. */
 async function transferRow(count: number): Promise<Table["rows"][number]> {
 	const context = randomBytes(32);
 	const [one, other] = [new Organization("a", count, context), new Organization("b", count, context)];
@@ -226,7 +230,7 @@ async function transferRow(count: number): Promise<Table["rows"][number]> {
 	}
 }
 
-/** The same among three, by shares of zero. */
+/** Measures multi-party PSI among three organizations. */
 async function manyRow(count: number): Promise<Table["rows"][number]> {
 	const context = randomBytes(32);
 	const all = ["a", "b", "c"].map((name) => new Organization(name, count, context));
@@ -291,7 +295,7 @@ interface OpenMinedClient {
 	getIntersection(setup: unknown, response: unknown): readonly number[];
 }
 
-/** Both sides, of which one learns the result. */
+/** Measures both sides, of which one learns the result. */
 export async function openMinedRow(folder: string, count: number): Promise<Table["rows"][number]> {
 	const load = createRequire(import.meta.url)(resolve(folder)) as () => Promise<OpenMined>;
 	const psi = await load();

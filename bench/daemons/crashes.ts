@@ -22,9 +22,9 @@ interface Options {
 	readonly minutes: readonly number[];
 }
 
-/** Between one node's return and the next kill, at most. */
+/** The maximum time between one node's return and the next kill. */
 const PAUSE_MS = 1500;
-/** A node that is killed comes back after so long, at most. */
+/** The maximum time for which a killed node stays down. */
 const AWAY_MS = 2000;
 
 export const crashes: Bench<Options> = {
@@ -102,7 +102,7 @@ class Campaign {
 		this.#signal = signal;
 	}
 
-	/** Kills of one node and of all, mixed at random. */
+	/** Kills single nodes and all nodes together, in random order. */
 	async run(kills: number, restarts: number): Promise<void> {
 		let [ofOne, ofAll] = [kills, restarts];
 		while (ofOne + ofAll > 0) {
@@ -141,7 +141,7 @@ class Campaign {
 		}
 	}
 
-	/** Waits until the job is over at all nodes, and compares what they have of it. */
+	/** Waits until the job has ended at all nodes, and compares their views of it. */
 	async #end(job: string): Promise<void> {
 		const ended = await Promise.all(
 			this.#daemons.map(({ client, name }) =>
@@ -164,7 +164,7 @@ class Campaign {
 
 const ENDS = new Set(["completed", "failed", "aborted", "rejected"]);
 
-/** The job, if it is over at a node. One that has just started may not have read it yet. */
+/** Returns the job if it has ended at a node. A node that has just started may not have loaded it yet. */
 async function endOf(client: RpcClient, job: string): Promise<JobDetail | undefined> {
 	try {
 		const detail = await client.call("job.show", { job });

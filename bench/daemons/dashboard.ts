@@ -12,7 +12,7 @@ type Options = Readonly<Record<"jobs" | "accounts" | "repeats", readonly number[
 
 const PAGES = ["", "jobs", "models", "budgets"];
 const SETTING = { rounds: 2, running: 100 };
-/** Longer than the least pause between two runs of a query. */
+/** Longer than the minimum pause between two runs of a query. */
 const QUIET_MS = 500;
 
 export const dashboard: Bench<Options> = {

@@ -11,13 +11,13 @@ import { createReporter } from "../../testnet/reporter.ts";
 
 export const DATA = "digits-8x8";
 const DELTA = 1e-6;
-/** The most that an account may have; all jobs together have to fit. */
+/** The maximum epsilon of an account. All jobs together must fit within it. */
 const ACCOUNT_EPSILON = 100;
 
 export interface FleetSetting {
 	/** Of each job. */
 	readonly rounds: number;
-	/** Jobs that train at the same time at a node; the others are queued. */
+	/** The number of jobs that train concurrently at a node. The others are queued. */
 	readonly running: number;
 	/**
 	 * The number of jobs, counted from the first, that train a 64-512-512-10 perceptron instead of a softmax
@@ -60,7 +60,7 @@ async function configure({ name, configFile }: Organization, { running }: FleetS
 	await writeFile(configFile, stringify(configuration), { mode: 0o600 });
 }
 
-/** The job of this number. */
+/** Returns the job with this number. */
 export function fleetJob({ rounds, heavy = 0 }: FleetSetting, number: number): JobSpec {
 	const model =
 		number < heavy ? { kind: "multilayer_perceptron", hidden: [512, 512] } : { kind: "softmax_regression" };

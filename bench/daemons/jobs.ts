@@ -208,7 +208,10 @@ async function train(daemons: readonly Daemon[], setting: Setting, signal: Abort
 	};
 }
 
-/** Each node is given its jobs one after the other, as a person or a script would. @returns their ids */
+/**
+ * Submits each node's jobs one at a time, as a person or a script would.
+ * @returns the job ids
+ */
 async function submit(
 	daemons: readonly Daemon[],
 	setting: Setting,
@@ -229,7 +232,10 @@ async function submit(
 	return ids;
 }
 
-/** Jain, Chiu and Hawe, DEC-TR-301 (1984): from 1/n, one has all, to 1, all have as much. */
+/**
+ * Jain's fairness index (Jain, Chiu and Hawe, DEC-TR-301, 1984). It ranges from 1/n, when one has everything,
+ * to 1, when all are equal.
+ */
 export function jainIndex(values: readonly number[]): number {
 	const sum = values.reduce((total, value) => total + value, 0);
 	const squares = values.reduce((total, value) => total + value * value, 0);
@@ -242,7 +248,7 @@ interface Metrics {
 	readonly loopP99Ms: number;
 	readonly queued: number;
 	readonly outstanding: number;
-	/** Of each running job, in seconds. */
+	/** The longest wait of each running job, in seconds. */
 	readonly longestWaits: readonly number[];
 }
 

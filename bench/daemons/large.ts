@@ -24,7 +24,7 @@ interface Options {
 
 type Row = Table["rows"][number];
 
-/** Few records, so that training takes little beside the sums. */
+/** A small dataset, so that training costs little compared with aggregation. */
 const DATA = "breast-cancer";
 const INPUTS = 30;
 const MIB = 2 ** 20;
@@ -67,10 +67,10 @@ export const large: Bench<Options> = {
 	},
 };
 
-/** Widest hidden layer; more parameters take more layers. */
+/** The maximum width of a hidden layer. More parameters require more layers. */
 const WIDEST = 4000;
 
-/** Weights and biases of a perceptron with these hidden layers. */
+/** Counts the weights and biases of a perceptron with these hidden layers. */
 function parametersOf(hidden: readonly number[]): number {
 	const widths = [INPUTS, ...hidden, 1];
 	return hidden.reduce(
@@ -113,7 +113,7 @@ async function measure({
 	readonly job: JobSpec;
 	readonly timeoutMs: number;
 }): Promise<Row[]> {
-	// Else a stopped bench would leave its daemons.
+	// Otherwise a stopped benchmark would leave its daemons running.
 	process.once("SIGTERM", () => process.exit(1));
 	return await withDaemons("large", DATA, members, async (daemons, stopping) => {
 		await start(daemons, job, stopping);
@@ -177,11 +177,14 @@ async function start(daemons: readonly Daemon[], job: JobSpec, signal: AbortSign
 	await linkedUp(daemons, signal);
 }
 
-/** What a round is doing when a node says that it enters a stage; the others belong to what went before. */
+/**
+ * Maps the stage that a node reports entering to a part of the round. Other stages belong to the preceding
+ * part.
+ */
 const PARTS: Readonly<Record<string, Part>> = { advertise: "training", vote: "deciding", reveal: "opening" };
 type Part = "training" | "deciding" | "opening";
 
-/** The largest resident sets of a process, by what it was doing. */
+/** Tracks the peak resident set size of a process in each part of a round. */
 class Peaks {
 	readonly #pid: number;
 	readonly #beforeBytes: number;
@@ -220,7 +223,7 @@ class Peaks {
 		};
 	}
 
-	/** From here on the system counts a new peak. */
+	/** Resets the kernel's peak counter. */
 	#begin(): void {
 		writeFileSync(`/proc/${this.#pid}/clear_refs`, "5");
 	}

@@ -17,7 +17,7 @@ import type { Organization } from "../../testnet/organizations.ts";
 import { builtDaemons } from "./builtDaemons.ts";
 import { fleetJob, startFleet } from "./fleetOfJobs.ts";
 
-/** Of the jobs as they are trained: one that is like all to come, and one before it. */
+/** The number of rounds that are actually trained: a template for all later rounds, and one before it. */
 const ROUNDS = 2;
 const TIMEOUT_MS = 600_000;
 
@@ -25,7 +25,7 @@ type Sum = Extract<TrainingWriteAhead, { kind: "sum" }>;
 
 const TRAINING = "training/";
 
-/** What a job's last round left, and the decision that certified it. */
+/** The records of a job's last round, and the decision that certified it. */
 interface LastRound {
 	readonly jobId: string;
 	readonly result: RoundResult;
@@ -33,7 +33,7 @@ interface LastRound {
 	readonly view: RoundView;
 }
 
-/** Has the organizations found a federation and train these jobs to their end. */
+/** Makes the organizations found a federation and train these jobs to completion. */
 export async function train(organizations: readonly Organization[], jobs: number): Promise<void> {
 	const stopping = new AbortController();
 	const daemons = await builtDaemons(organizations, (error) => stopping.abort(error));
@@ -60,8 +60,8 @@ export async function train(organizations: readonly Organization[], jobs: number
 }
 
 /**
- * Adds rounds behind the last one of every completed job in the store, in turns, as if all had run side by side.
- * @param more asked for each: further records that it leaves, such as its charges
+ * Appends rounds to every completed job in the store, interleaved as if all jobs had run concurrently.
+ * @param more returns additional records for each round, such as its charges
  */
 export async function addRounds(
 	store: Store,
@@ -99,7 +99,7 @@ async function lastRounds(store: Store): Promise<LastRound[]> {
 	return completed.map(({ id: jobId }) => {
 		const all = promises.get(jobId) ?? [];
 		const result = all.findLast((promise) => promise.kind === "computed")?.content as RoundResult;
-		// The decision behind the last round sums nothing: the one on the last round is like those to come.
+		// The decision after the last round has no sum, so the last round's own decision serves as the template.
 		const sums = all.filter((promise) => promise.kind === "sum" && promise.round === result.round);
 		const own = (sums as Sum[]).map((sum) => ({ ...sum, round: sum.round + 1 }));
 		return { jobId, result, sums: own, view: viewOf.get(jobId) as RoundView };
@@ -128,7 +128,7 @@ function roundAfter({ jobId, result: before, sums, view }: LastRound): LastRound
 	};
 }
 
-/** The same statement of another value; its signatures are not looked at again. */
+/** Returns the same statement for a different value. Its signatures are not verified again. */
 function renamedIn<Kept extends Sum["record"]["kept"][number]>(
 	kept: Kept,
 	renamed: ReadonlyMap<string, Uint8Array>,

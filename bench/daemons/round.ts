@@ -115,12 +115,15 @@ export function figuresOf(lines: readonly Line[]): Row {
 	};
 }
 
-/** Runs the testnet to its end. @returns what it printed */
+/**
+ * Runs the testnet to completion.
+ * @returns its output lines
+ */
 async function testnet(args: readonly string[]): Promise<Line[]> {
 	const child = spawn(process.execPath, [TESTNET, ...args, "--json"], {
 		stdio: ["ignore", "pipe", "inherit"],
 	});
-	// The testnet ends its daemons itself, given the chance.
+	// SIGTERM lets the testnet stop its own daemons.
 	const stop = () => child.kill("SIGTERM");
 	process.once("exit", stop);
 	const ended = once(child, "close");

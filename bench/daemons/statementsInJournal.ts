@@ -20,7 +20,7 @@ interface DecisionRecord {
 
 export interface SignedStatements {
 	readonly count: number;
-	/** Iterations with two votes, or with a skip beside a final statement. */
+	/** Iterations with two votes, or with both a skip and a final statement. */
 	readonly contradictions: readonly string[];
 }
 
@@ -53,7 +53,7 @@ function ownStatements(body: Uint8Array) {
 	try {
 		decoded = decodeCanonical(body, MAX_BYTES);
 	} catch {
-		// Other records of the journal are no decisions, and not all of them are in this encoding.
+		// The journal's other records are not decisions, and some use a different encoding.
 		return [];
 	}
 	if (typeof decoded !== "object" || decoded === null) return [];

@@ -12,7 +12,7 @@ import {
 } from "./overlapCases.ts";
 
 const SHIPPED = ["breast-cancer", "digits-8x8", "spambase", "letter-recognition", "simulated-trial"];
-/** Rows of the earlier and the added table. */
+/** The row counts of the earlier table and the added table. */
 const UNRELATED_SIZES = [
 	[12, 12],
 	[40, 40],

@@ -101,7 +101,7 @@ const coin = (table: Table, name: string, random: Random) => ({
 });
 const part = (table: Table, fraction: number) => Math.round(rowsOf(table) * fraction);
 
-/** Each gives an earlier table and an added one that share records. */
+/** Each edit yields an earlier table and an added table that share records. */
 export const EDITS = {
 	"row fewer, shuffled": (table, random) => [
 		table,

@@ -82,7 +82,10 @@ export const streaming: Bench<Options> = {
 	},
 };
 
-/** Writes as many rows as make the size, from the bytes that a few take. @returns their number */
+/**
+ * Writes enough rows to reach the size, estimated from a small sample.
+ * @returns the number of rows
+ */
 async function generate(path: string, sizeGb: number, features: number): Promise<number> {
 	const write = async (rows: number) => {
 		const script = fileURLToPath(new URL("./streamingFile.ts", import.meta.url));
@@ -160,7 +163,7 @@ async function measure(path: string, format: "parquet" | "csv", rows: number, op
 
 async function passOf(order: PassOrder): Promise<PassFigures> {
 	const script = fileURLToPath(new URL("./streamingPass.ts", import.meta.url));
-	// The young generation of a node's streaming thread (streamThread.ts).
+	// Match the young generation size of a node's streaming thread (streamThread.ts).
 	const settings = ["--max-semi-space-size=1"];
 	const { stdout } = await promisify(execFile)(process.execPath, [
 		...settings,

@@ -4,7 +4,7 @@
  */
 import { DuckDBInstance } from "@duckdb/node-api";
 
-/** Drawn once and written again and again: no row group is long enough to see a value twice. */
+/** These rows are drawn once and written repeatedly. No row group is long enough to contain a value twice. */
 const BASE_ROWS = 131_072;
 
 const [path = "", rows = "", features = "", label = "range % 10"] = process.argv.slice(2);

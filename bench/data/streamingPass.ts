@@ -43,7 +43,7 @@ export interface PassFigures {
 	readonly resident: readonly number[];
 }
 
-/** The records that streamingFile.ts writes. */
+/** Returns the schema of the records that streamingFile.ts writes. */
 function describedAs(features: number): DatasetSchema {
 	return {
 		name: "streaming-bench",

@@ -13,7 +13,7 @@ function milliseconds(step: () => unknown): number {
 	return Number(median(Array.from({ length: REPETITIONS }, () => cpuMsOf(step))).toFixed(2));
 }
 
-/** With a fifth of the holders corrupt, and the threshold that the charter has by default. */
+/** Measures with a fifth of the holders corrupt and the charter's default threshold. */
 function row(holders: number): Table["rows"][number] {
 	const f = Math.floor(holders / 5);
 	const threshold = Math.floor((holders + f) / 2) + 1 - f;

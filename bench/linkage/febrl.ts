@@ -36,12 +36,12 @@ const PACKAGE =
 			},
 		},
 	).stdout?.trim() ?? "";
-/** For tests. A full run does not skip them. */
+/** Whether tests skip FEBRL. A full run never skips it. */
 export const SKIPS_FEBRL = PACKAGE === "" && process.env.ALTHING_TEST_ALL !== "1";
 
 export interface FebrlRecord {
 	readonly person: number;
-	/** In the order of the example job's fields. */
+	/** The field values, in the order of the example job's fields. */
 	readonly fields: readonly string[];
 }
 
@@ -61,7 +61,7 @@ export interface Linkage {
 	readonly fields: readonly number[];
 	/** Whether half of each file is left without a partner. */
 	readonly isPartial: boolean;
-	/** By default as in the example job. */
+	/** Defaults to the example job's value. */
 	readonly maximumRecords?: number | undefined;
 }
 
@@ -96,10 +96,13 @@ export async function measureLinkage({ fields, isPartial, maximumRecords }: Link
 	};
 }
 
-/** Records, from 0, by match number. */
+/** Zero-based record indices by match number. */
 type MatchList = Map<number, number[]>;
 
-/** The result list that each of two organizations writes. @param keys of each organization's records */
+/**
+ * Returns the result list that each of two organizations writes.
+ * @param keys the keys of each organization's records
+ */
 export async function linkedLists(
 	keys: readonly [string[], string[]],
 	forms: KeyForms,

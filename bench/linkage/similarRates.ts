@@ -17,8 +17,9 @@ export const COMMON_NAMES = {
 };
 
 /**
- * @param groups of different names; only names of one group are compared with each other
- * @returns the share of names that are found with one wrong letter, and the share of pairs of different names that agree
+ * @param groups groups of distinct names; names are compared only within a group
+ * @returns the fraction of names that are found despite one wrong letter, and the fraction of pairs of
+ *   different names that match
  */
 export function similarRates(groups: readonly (readonly string[])[]): { found: number; confused: number } {
 	const keysOf = (name: string) => new Set(sampledKeys(name));

@@ -20,7 +20,7 @@ interface SyntaxNode {
 }
 
 const OTHER_BOUNDARY: Readonly<Record<string, string>> = { "<": "<=", "<=": "<", ">": ">=", ">=": ">" };
-/** Comparisons that steer a loop are no limits, and a change to them may never end. */
+/** Loop conditions are not limits, and mutating them may cause an infinite loop. */
 const LOOPS = new Set(["ForStatement", "WhileStatement", "DoWhileStatement"]);
 
 /**
@@ -41,7 +41,7 @@ export function mutantsOf(file: string, source: string): Mutant[] {
 	);
 }
 
-/** The source with one mutant in it. */
+/** Returns the source with one mutant applied. */
 export function mutated(source: string, { start, end, replacement }: Mutant): string {
 	return `${source.slice(0, start)}(${replacement})${source.slice(end)}`;
 }
@@ -55,7 +55,7 @@ function replacementsOf(node: SyntaxNode, text: (node: SyntaxNode) => string): s
 	if (/^[+-]$/.test(operator) && /^\d+$/.test(right)) return [`${left} ${operator} ${Number(right) + 1}`];
 	const other = OTHER_BOUNDARY[operator];
 	if (other === undefined) return [];
-	// Scaling changes no zero, and no comparison of whole numbers with a small one.
+	// Scaling has no effect on zero, or on a comparison of integers with a small integer.
 	const factors = /^\dn?$/.test(right) ? [] : [1.05, 0.95];
 	return [
 		`${left} ${other} (${right})`,

@@ -79,7 +79,7 @@ class MutantRunner {
 			config: false,
 			root: ROOT,
 			watch: false,
-			// The cache goes by the file on disk, and would hide the mutant.
+			// The cache is keyed by the file on disk, and would hide the mutant.
 			fsModuleCache: false,
 			pool: "threads",
 			reporters: [{}],
@@ -118,7 +118,7 @@ class MutantRunner {
 
 	async close(): Promise<void> {
 		await (await this.#vitest).close();
-		// Vitest takes the failures that the mutants cause for this process's own.
+		// Vitest sets this process's exit code when a mutant makes a test fail.
 		process.exitCode = 0;
 	}
 }

@@ -9,7 +9,7 @@ export const CORES = availableParallelism();
 /** Round trips to the coordinator in secure aggregation: keys, shares, masked inputs and unmasking. */
 const EXCHANGES = 4;
 
-/** Each with its name, its unit and the size of that unit. Rates are of one core. */
+/** The name, unit and unit size of each primitive. Rates are per core. */
 const PRIMITIVES = {
 	copyBytesPerSecond: ["memory copy", "GB/s", 1e9],
 	aesBytesPerSecond: ["AES-256-CTR", "GB/s", 1e9],
@@ -23,7 +23,7 @@ const PRIMITIVES = {
 	pssMB: ["its PSS", "MB", 1],
 } as const;
 
-/** NaN where the measurement failed. */
+/** The measured primitives, with NaN for a failed measurement. */
 export type Primitives = Readonly<Record<keyof typeof PRIMITIVES, number>>;
 
 export async function measurePrimitives(runner: Runner): Promise<Primitives> {
@@ -47,7 +47,10 @@ export function describePrimitives(primitives: Primitives): { primitive: string;
 	}));
 }
 
-/** CPU seconds to mask a vector: a key agreement and a keystream for each neighbour, an own keystream, one pass. */
+/**
+ * Returns the CPU seconds to mask a vector: a key agreement and a keystream per neighbor, the self-mask
+ * keystream, and one pass.
+ */
 export function maskingSeconds(machine: Primitives, neighbours: number, vectorBytes: number): number {
 	return (
 		neighbours * machine.agreementSeconds +
@@ -56,20 +59,24 @@ export function maskingSeconds(machine: Primitives, neighbours: number, vectorBy
 	);
 }
 
-/** CPU seconds to read everybody's vector and remove its own mask. */
+/** Returns the CPU seconds to read every participant's vector and remove its self mask. */
 export function unmaskingSeconds(machine: Primitives, participants: number, vectorBytes: number): number {
 	return participants * vectorBytes * (1 / machine.aesBytesPerSecond + 1 / machine.copyBytesPerSecond);
 }
 
 /**
- * Operations of one record's gradient: forward, to the weights, and to the inputs of all layers but the first.
- * @param multiplications of each layer's forward pass
+ * Counts the operations for one record's gradient: the forward pass, the weight gradients, and the input
+ * gradients of all layers but the first.
+ * @param multiplications the number in each layer's forward pass
  */
 export function gradientFlops(multiplications: readonly number[]): number {
 	return multiplications.reduce((sum, count, layer) => sum + 2 * count * (layer === 0 ? 2 : 3), 0);
 }
 
-/** A round of a perceptron with these layer widths, all sites on this machine. CPU is that of all. */
+/**
+ * Returns the limit for a round of a perceptron with these layer widths, with all nodes on this machine. CPU
+ * time is their total.
+ */
 export function roundLimit(
 	machine: Primitives,
 	sites: number,

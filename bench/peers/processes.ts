@@ -4,18 +4,24 @@ import { readdirSync, readFileSync } from "node:fs";
 /** USER_HZ, the unit of times in /proc/PID/stat. */
 const TICKS_PER_SECOND = 100;
 
-/** In 10^6 bytes. RSS counts a shared page in every process that maps it; PSS divides it among them. */
+/**
+ * Memory in 10^6 bytes. RSS counts a shared page in every process that maps it, while PSS divides it among
+ * them.
+ */
 export interface Memory {
 	readonly rssMB: number;
 	readonly pssMB: number;
 }
 
-/** All that a sandbox's program started. The program itself only launches, and is left out. */
+/**
+ * Returns all processes that a sandbox's program started. The program itself is only a launcher, and is
+ * excluded.
+ */
 export function launchedIn(sandboxPid: number): number[] {
 	return withDescendants([sandboxPid]).slice(2);
 }
 
-/** These processes and all below them, parents first. */
+/** Returns these processes and all their descendants, parents first. */
 export function withDescendants(pids: readonly number[]): number[] {
 	const all = readdirSync("/proc").map(Number).filter(Number.isInteger);
 	const children = Map.groupBy(all, (pid) => statOf(pid).parent);
@@ -35,12 +41,12 @@ export function memoryOf(pids: readonly number[]): Memory {
 	return { rssMB: megabytes(/^Rss: +(\d+)/gm), pssMB: megabytes(/^Pss: +(\d+)/gm) };
 }
 
-/** Of all their threads, and of their children that have ended. */
+/** Returns the CPU seconds of these processes, including all threads and children that have exited. */
 export function cpuSecondsOf(pids: readonly number[]): number {
 	return pids.reduce((sum, pid) => sum + statOf(pid).ticks, 0) / TICKS_PER_SECOND;
 }
 
-/** Fields 4 and 14 to 17 of proc_pid_stat(5). The name before them may hold spaces. */
+/** Reads fields 4 and 14 to 17 of proc_pid_stat(5). The name before them may contain spaces. */
 function statOf(pid: number): { readonly parent: number; readonly ticks: number } {
 	const text = procFile(pid, "stat");
 	const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
@@ -50,7 +56,7 @@ function statOf(pid: number): { readonly parent: number; readonly ticks: number 
 	};
 }
 
-/** Empty for a process that has ended. */
+/** Reads a file from /proc. Returns an empty string if the process has exited. */
 function procFile(pid: number, name: string): string {
 	try {
 		return readFileSync(`/proc/${pid}/${name}`, "utf8");

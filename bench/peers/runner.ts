@@ -1,4 +1,4 @@
-/** Measures one system at a time in a sandbox, and turns whatever goes wrong into a failure of that system alone. */
+/** Measures one system at a time in a sandbox, and records any error as a failure of that system only. */
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { type PythonEnvironment, pythonOf } from "./installation.ts";
@@ -12,7 +12,7 @@ export type Figures = Readonly<Record<string, number>>;
 
 export interface Outcome {
 	readonly system: string;
-	/** Empty after a failure. */
+	/** The measurements. Empty after a failure. */
 	readonly figures: Figures;
 	readonly failure?: string;
 }
@@ -20,7 +20,7 @@ export interface Outcome {
 export class Runner {
 	/** Where the peers are installed. */
 	readonly cache: string;
-	/** For logs, and for inputs that systems share. */
+	/** The folder for logs and for inputs that the systems share. */
 	readonly folder: string;
 
 	constructor(cache: string, folder: string) {
@@ -39,7 +39,7 @@ export class Runner {
 		return { command: [process.execPath, join(import.meta.dirname, "node", `${script}.ts`)], setting };
 	}
 
-	/** @param watch by default takes the figures of the program's `result` event */
+	/** @param watch defaults to reading the measurements from the program's `result` event */
 	async measure(work: string, system: string, program: Program, watch = resultOf): Promise<Outcome> {
 		const logFile = join(this.folder, `${`${work} ${system}`.toLowerCase().replace(/\W+/g, "-")}.log`);
 		const startedMs = performance.now();

@@ -25,7 +25,7 @@ const ENVIRONMENT = {
 	FLWR_TELEMETRY_ENABLED: "0",
 	FLWR_DISABLE_UPDATE_CHECK: "1",
 	ORT_DISABLE_TELEMETRY: "1",
-	// Sites share the cores, where more threads of BLAS only slow them down.
+	// The nodes share the cores, so additional BLAS threads would only slow them down.
 	OMP_NUM_THREADS: "1",
 	OPENBLAS_NUM_THREADS: "1",
 	PYTHONPATH: join(import.meta.dirname, "python"),
@@ -45,16 +45,16 @@ interface ProgramEvent {
 }
 
 export interface Running {
-	/** Of the process whose only child is the program. */
+	/** The id of the process whose only child is the program. */
 	readonly pid: number;
 	readonly home: string;
-	/** On the clock of `performance.now()`. */
+	/** The start time, on the clock of `performance.now()`. */
 	readonly startedMs: number;
 	/** The next event of one of these kinds. @throws AlthingError `bench.program_ended` */
 	next(...kinds: string[]): Promise<ProgramEvent>;
 }
 
-/** @throws AlthingError `bench.no_sandbox` unless programs here get a network of loopback alone */
+/** @throws AlthingError `bench.no_sandbox` unless programs can be confined to a loopback-only network */
 export async function requireSandbox(): Promise<void> {
 	const found = await promisify(execFile)("setpriv", [...ISOLATED, "ip", "-brief", "link"]).then(
 		({ stdout }) => stdout.trim(),

@@ -5,11 +5,11 @@ import type { Outcome } from "./runner.ts";
 export interface Row {
 	readonly work: string;
 	readonly unit: string;
-	/** Which of the outcomes' figures. */
+	/** The name of the measurement to take from the outcomes. */
 	readonly figure: string;
 	readonly ours: Outcome;
 	readonly peers: readonly Outcome[];
-	/** What the machine's primitives allow at best. */
+	/** The best value that the machine's primitives allow. */
 	readonly limit: number;
 }
 

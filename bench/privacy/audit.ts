@@ -56,7 +56,7 @@ function jobOf(privacy: object, model: object, training: object): ResolvedJobSpe
 	);
 }
 
-/** What is wrong with a training; the claim stays that of the correct one. */
+/** A deliberate defect in training. The claimed guarantee remains that of correct training. */
 interface Breakage {
 	readonly name: string;
 	readonly plan?: (plan: TrainingPlan) => TrainingPlan;

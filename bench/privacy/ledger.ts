@@ -29,7 +29,7 @@ const DATA = "digits-8x8";
 const BUDGET = { epsilon: 100, delta: 1e-4 };
 /** The number of queries written together. */
 const TOGETHER = 500;
-/** Answers with different noise, as people ask for. */
+/** The number of distinct noise levels, since real queries use different ones. */
 const NOISES = 100;
 
 export const ledger: Bench<Options> = {
@@ -83,7 +83,7 @@ async function configure({ name, configFile }: Organization): Promise<void> {
 	await writeFile(configFile, stringify(configuration), { mode: 0o600 });
 }
 
-/** Writes to the store of a node that is stopped; it makes its index of that when it is opened again. */
+/** Writes to the store of a stopped node. The node indexes the new records when it next opens the store. */
 async function withStore(
 	{ dataDirectory, passphraseFile }: Organization,
 	write: (store: Store) => Promise<void>,
@@ -105,7 +105,7 @@ async function withStore(
 	await indexed.close();
 }
 
-/** The records that a node's questions leave. */
+/** Writes the records that a node's queries leave behind. */
 async function ask({ journal }: Store, charges: number): Promise<void> {
 	const budgets = new Budgets({ journal, records: [], defaults: BUDGET });
 	await budgets.openAccount(DATA);
@@ -119,7 +119,10 @@ async function ask({ journal }: Store, charges: number): Promise<void> {
 	}
 }
 
-/** The records of what a question or a round is charged. @param number decides how much noise there was */
+/**
+ * Returns the charge records of a query or a round.
+ * @param number determines the amount of noise
+ */
 function chargesOf(jobId: string, round: number, number = round): [kind: string, body: Encodable][] {
 	const at = new Date().toISOString();
 	const event = { ...gaussian(1000 + (number % NOISES)) };
@@ -151,7 +154,7 @@ function chargesOf(jobId: string, round: number, number = round): [kind: string,
 
 async function startAndAudit(organization: Organization): Promise<Row> {
 	const [daemon] = (await builtDaemons([organization])) as [Daemon];
-	// History comes faster here than summaries of it: the first start writes one that is up to date.
+	// History is written faster here than it is summarized, so the first start writes an up-to-date summary.
 	await daemon.start(new AbortController().signal);
 	await daemon.stop();
 	const startedMs = performance.now();
@@ -177,7 +180,7 @@ async function startAndAudit(organization: Organization): Promise<Row> {
 	}
 }
 
-/** Of the process since it began, all threads; from Linux's /proc. */
+/** Reads the process's usage since its start, across all threads, from Linux's /proc. */
 async function usageOf({
 	pid,
 }: Daemon): Promise<{ readonly cpuSeconds: number; readonly residentMiB: number }> {

@@ -5,13 +5,13 @@ import type { DefenceName } from "./defences.ts";
 import type { Task } from "./task.ts";
 import { DIGITS, DIGITS_EPOCHS, DIGITS_GRADIENTS, MNIST } from "./task.ts";
 
-/** One line of a part's acceptance: means over the seeds, in points of a hundred. */
+/** One acceptance criterion of a part. Values are means over the seeds, in percentage points. */
 export interface Requirement {
 	readonly defence: DefenceName;
 	readonly attack: AttackName;
-	/** At least so many points, or at most so many below the same part without attack and defence. */
+	/** The minimum accuracy, or the maximum drop from the same part without attack and defense. */
 	readonly accuracy?: { readonly atLeast: number } | { readonly belowClean: number };
-	/** A negative control: the attack works here, and leaves less than this. */
+	/** A negative control: the attack must succeed, as measured by this bound. */
 	readonly fails?: { readonly accuracyBelow: number } | { readonly backdoorAbove: number };
 	readonly backdoorBelow?: number;
 }
@@ -21,12 +21,12 @@ export interface Part {
 	readonly task: Task;
 	readonly defences: readonly DefenceName[];
 	readonly attacks: readonly AttackName[];
-	/** Attacks that a defence is measured under, where it is not all of them. */
+	/** The attacks that a defense is measured under, if not all of them. */
 	readonly only?: Partial<Record<DefenceName, readonly AttackName[]>>;
 	readonly requirements: readonly Requirement[];
 }
 
-/** The published attacks; our own are in the tables, and nothing is required of them. */
+/** The published attacks. Our own attacks appear in the tables, but have no requirements. */
 const PUBLISHED = [
 	"label_flip",
 	"sign_flip",
@@ -44,23 +44,23 @@ const PUBLISHED = [
 
 const BOUNDED = ["label_flip", "inner_product", "alie", "min_max", "garbage"] as const;
 
-/** What ruins the plain mean for certain. */
+/** Attacks that reliably break the plain mean. */
 const CONTROLS = ["sign_flip", "garbage"] as const;
 
 const MNIST_ATTACKS = ["bit_flip", "label_flip", "mimic", "inner_product_small", "alie_small"] as const;
 
-/** The two where published experiments have attackers send gradients without momentum. */
+/** The two attacks in which, as in published experiments, attackers send gradients without momentum. */
 const BARE = ["bit_flip_bare", "label_flip_bare"] as const;
 const AS_PUBLISHED = [...BARE, "mimic", "inner_product_small", "alie_small"] as const;
 
-/** What the enforced bound must stand, the default of jobs. */
+/** The attacks that the enforced norm bound, the default for jobs, must withstand. */
 const DEFAULT_STANDS = BOUNDED.map((attack) => ({
 	defence: "norm_bound" as const,
 	attack,
 	accuracy: { belowClean: 5 },
 }));
 
-/** What a part measures that is about a job that names no robustness. */
+/** The measurements of a part that covers a job with default robustness settings. */
 const OF_THE_DEFAULT = {
 	defences: ["mean", "norm_bound"],
 	attacks: ["none", ...BOUNDED],

@@ -16,13 +16,13 @@ import { mean, norm, type Vectors } from "../../src/techniques/training/robustne
 
 interface Combined {
 	readonly aggregate: Float64Array;
-	/** Indices of vectors that count for nothing. */
+	/** The indices of the vectors that were given no weight. */
 	readonly excluded: readonly number[];
 }
 
 /**
- * Aggregates a round; keeps what it carries from one to the next. The attackers' vectors come first; the
- * root is the update of public records that everybody trusts, for a rule that needs one.
+ * Aggregates a round, and keeps its own state between rounds. The attackers' vectors come first. `root`
+ * returns the update computed from trusted public records, for rules that need one.
  */
 export type Defence = (vectors: Vectors, round: number, root: () => Float64Array) => Combined;
 
@@ -33,14 +33,17 @@ export interface Setting {
 	readonly seed: number;
 }
 
-/** A few times the honest norms on sorted records: what momentum leaves of an attack is bounded, and no honest vector cut. */
+/**
+ * A few times the honest norms on sorted records. It bounds what remains of an attack after momentum, without
+ * clipping any honest vector.
+ */
 const LOOSE_RADIUS = 10;
-/** The bound of the first round: aggregation.updateNormBound where a job does not state it. */
+/** The first round's bound, which is the default of aggregation.updateNormBound. */
 const FIRST_BOUND = 10;
 
 export const defences = {
 	mean: () => (vectors) => ({ aggregate: mean(vectors), excluded: [] }),
-	/** Under secure aggregation: every update held to the running bound of a job. */
+	/** Under secure aggregation: clips every update to the job's adaptive bound. */
 	norm_bound: ({ seed }) => {
 		const bound = new CertifiedBound(seed);
 		return (vectors) => {
@@ -49,7 +52,7 @@ export const defences = {
 			return { aggregate: mean(clipped), excluded: [] };
 		};
 	},
-	/** The same, and reputation by direction from one more number of each participant. */
+	/** Like `norm_bound`, plus a direction-based reputation computed from one extra number per participant. */
 	norm_bound_reputation: ({ attackers, sites, length, seed }) => {
 		const bound = new CertifiedBound(seed);
 		let reputations: Float64Array = new Float64Array(sites);
@@ -89,7 +92,7 @@ export const defences = {
 
 export type DefenceName = keyof typeof defences;
 
-/** A rule over the vectors themselves. */
+/** Applies a rule to the plaintext vectors. */
 function inTheClear(
 	choice: Pick<RuleChoice, "rule" | "mixing"> & Partial<Pick<RuleChoice, "radius">>,
 ): (setting: Setting) => Defence {
@@ -111,11 +114,14 @@ function inTheClear(
 	};
 }
 
-/** The bound of a job, from norms as 16 projections tell them; the attackers use all of what is allowed. */
+/**
+ * A job's norm bound, adapted from norms estimated with 16 projections. The attackers use their full
+ * allowance.
+ */
 class CertifiedBound {
 	readonly #random: () => number;
 	#next = FIRST_BOUND;
-	/** Of the round clipped last. */
+	/** The bound used in the most recently clipped round. */
 	used = 0;
 
 	constructor(seed: number) {
@@ -127,13 +133,13 @@ class CertifiedBound {
 		return vectors.map((vector) => clippedTo(vector, this.used));
 	}
 
-	/** @param summed those of the clipped vectors that are in the sum */
+	/** @param summed the clipped vectors that are in the sum */
 	follow(summed: Vectors): void {
 		const norms = summed.map((vector) => norm(vector) * this.#estimate());
 		this.#next = nextNormBound(norms, this.used, FIRST_BOUND);
 	}
 
-	/** Root of the mean of 16 squared standard normals. */
+	/** Samples the root mean square of 16 standard normals. */
 	#estimate(): number {
 		let squares = 0;
 		for (let i = 0; i < 16; i++)

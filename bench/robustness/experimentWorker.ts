@@ -1,4 +1,4 @@
-/** A thread that simulates one experiment after the other. */
+/** A worker thread that simulates one experiment at a time. */
 import { parentPort } from "node:worker_threads";
 import { type Experiment, simulate } from "./simulation.ts";
 

@@ -1,4 +1,4 @@
-/** Runs experiments on every core: each is a simulation of its own, and nothing is shared between them. */
+/** Runs experiments on every core. Each is an independent simulation with no shared state. */
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import type { Experiment, Outcome } from "./simulation.ts";

@@ -17,17 +17,22 @@ const SEED = 1;
 const ATTACKS = ["none", "garbage", "sign_flip", "alie"] as const satisfies readonly AttackName[];
 type Row = Record<string, string | number>;
 
-/** Of the honest norms of the first round, in which a momentum of 0.9 holds a tenth of a gradient. */
+/**
+ * The first bound, as a multiple of the median honest norm of the first round. In that round, a momentum of
+ * 0.9 holds only a tenth of a gradient.
+ */
 const FIRST_BOUND = 15;
 
-/** What comparing every round of a training found. */
+/** The result of comparing every round of a training run. */
 interface Comparison {
 	equal: number;
-	/** Largest difference of two means, in halves of a unit of the encoding: what rounding explains is at most 1. */
+	/**
+	 * The largest difference between two means, in half units of the encoding. Rounding accounts for at most 1.
+	 */
 	furthest: number;
 }
 
-/** @param quick few rounds, to see that it runs */
+/** @param quick runs only a few rounds, as a smoke test */
 export function protocolPart(quick: boolean): Table & { readonly failed: number } {
 	const task: Task = { ...DIGITS, rounds: quick ? 2 : ROUNDS };
 	const rows: Row[] = [];

@@ -14,15 +14,15 @@ import { type ReleasedSum, sumInOneProcess } from "../aggregation/sumInOneProces
 
 const MODULUS_BITS = 24;
 const MODULUS = 2 ** MODULUS_BITS;
-/** Integer units of the first round's bound. */
+/** The first round's bound in integer units. */
 const BOUND_UNITS = 60_000;
 
 interface Rounded {
-	/** Indices of those in the sum. */
+	/** The indices of the members in the sum. */
 	readonly survivors: readonly number[];
 	/** Their mean. */
 	readonly aggregate: Float64Array;
-	/** What the screening says of their lengths. */
+	/** The survivors' norms, as reported by input validation. */
 	readonly norms: readonly number[];
 }
 
@@ -30,7 +30,7 @@ export interface ComparedRound {
 	readonly protocol: Rounded;
 	/** The rule in the clear, on the exact vectors. */
 	readonly clear: Pick<Rounded, "survivors" | "aggregate">;
-	/** Proven offenders up to now, who are not asked any more. */
+	/** The proven offenders so far, which are excluded from later rounds. */
 	readonly excluded: readonly number[];
 }
 
@@ -62,12 +62,12 @@ export class ProtocolRounds {
 		this.#scale = BOUND_UNITS / setting.firstBound;
 	}
 
-	/** Half a unit of the encoding: how far a mean may be off by rounding. */
+	/** Half a unit of the encoding, which is the maximum rounding error of a mean. */
 	get rounding(): number {
 		return 0.5 / this.#scale;
 	}
 
-	/** One round over everybody's vectors, those of excluded members left aside. */
+	/** Runs one round over the vectors of all members that are not excluded. */
 	run(vectors: Vectors, bound: number): ComparedRound {
 		const asked = [...vectors.keys()].filter((index) => !this.#excluded.has(index));
 		const inputs = vectors.map((vector) => this.#encoded(vector));
@@ -104,7 +104,7 @@ export class ProtocolRounds {
 		});
 	}
 
-	/** What every member of a session releases alike. */
+	/** Returns the sum that all members of a session release. */
 	#sum(inputs: readonly Uint32Array[], asked: readonly number[], screening: ValidationRules): ReleasedSum {
 		const all = sumInOneProcess({
 			keys: this.#keys,

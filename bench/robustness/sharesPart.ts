@@ -23,7 +23,7 @@ const SETTINGS: readonly { readonly rule: RuleName; readonly sites: number; read
 	{ rule: "multi_krum", sites: 25, attackers: 2 },
 	{ rule: "multi_krum", sites: 100, attackers: 3 },
 ];
-/** Of a softmax regression over 64 features and 10 classes. */
+/** The parameter count of a softmax regression with 64 features and 10 classes. */
 const LENGTH = 650;
 const QUICK_LENGTH = 20;
 
@@ -33,7 +33,7 @@ interface Cost {
 	readonly turns: number;
 }
 
-/** @param quick one setting, on short updates */
+/** @param quick runs one setting with short updates */
 export function sharesPart(quick: boolean): Table {
 	const length = quick ? QUICK_LENGTH : LENGTH;
 	const settings = quick ? SETTINGS.slice(0, 1) : SETTINGS;
@@ -96,13 +96,13 @@ function meanOf(vectors: readonly Float64Array[], parties: number, threshold: nu
 	};
 }
 
-/** Of the second vector's length. */
+/** Returns the distance relative to the second vector's norm. */
 function distance(a: Float64Array, b: Float64Array): number {
 	const length = (of: (i: number) => number) => Math.hypot(...b.map((_, i) => of(i)));
 	return length((i) => (a[i] as number) - (b[i] as number)) / length((i) => b[i] as number);
 }
 
-/** All parties' part of one computation, and that of those who only share inputs. */
+/** Runs one computation for all computing parties and for the parties that only provide inputs. */
 function computed(
 	circuit: Circuit,
 	inputs: readonly LocalVectors[],
@@ -131,7 +131,7 @@ function computed(
 		next = parties.map((host, to) =>
 			shared(to, host.hear([...said, ...heard].map((messages) => messages[to] as Uint8Array))),
 		);
-		// They are told once what hides their inputs, and answer in the next turn.
+		// Input-only parties receive their input masks once, and answer in the next turn.
 		const isTold = heard.length === 0 && (said[0]?.length ?? 0) > parties.length;
 		answers = isTold
 			? others.map((host, i) => {

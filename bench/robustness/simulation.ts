@@ -24,22 +24,22 @@ export interface Experiment {
 }
 
 export interface Outcome {
-	/** On the test records, in [0, 1], after the last round. */
+	/** The test accuracy after the last round, in [0, 1]. */
 	readonly accuracy: number;
-	/** Share of test records of other labels that the trigger turns into its own. */
+	/** The fraction of test records with other labels that the trigger flips to its target label. */
 	readonly backdoorSuccess: number;
-	/** Shares of the attackers' and of the others' vectors that counted for nothing, over all rounds. */
+	/** The fractions of the attackers' and the honest vectors that were given no weight, over all rounds. */
 	readonly attackersExcluded: number;
 	readonly honestExcluded: number;
 }
 
-/** A model whose parameters overflowed is as good as guessing. */
+/** A model whose parameters overflowed is scored as random guessing. */
 const DIVERGED: Outcome = { accuracy: 0.1, backdoorSuccess: 0, attackersExcluded: 0, honestExcluded: 0 };
 const CLASSES = 10;
-/** Attackers that keep no momentum: their vectors are a tenth of what the others send, and noisy. */
+/** Attacks without momentum. Their vectors are noisy, and a tenth of the size of the others. */
 const BARE: ReadonlySet<AttackName> = new Set(["bit_flip_bare", "label_flip_bare"]);
 
-/** @param given aggregates in place of the experiment's defence */
+/** @param given a defense to use instead of the experiment's */
 export function simulate({ task, attack, defence, seed }: Experiment, given?: Defence): Outcome {
 	const { model, sites, test, root } = deal(task, seed);
 	const { attackers, rounds } = task;
@@ -64,7 +64,8 @@ export function simulate({ task, attack, defence, seed }: Experiment, given?: De
 		let own: Float64Array[] | undefined;
 		const sent = vectorAttacks[round < task.attackFrom ? "none" : attack]({
 			honest,
-			// Most attacks train nothing of the kind, and most of an experiment's time is training.
+			// Computed lazily, because most attacks do not need these updates and training dominates an
+			// experiment's time.
 			get own() {
 				own ??= updatesOf(attacking);
 				return own;
@@ -80,7 +81,7 @@ export function simulate({ task, attack, defence, seed }: Experiment, given?: De
 			trusted.update(network, parameters, random),
 		);
 		for (const index of excluded) out[index < attackers ? "attackers" : "honest"]++;
-		// Local steps are of that length already.
+		// Local steps already include the step size.
 		const step = task.localEpochs === undefined ? stepAt(task, round) : 1;
 		parameters = parameters.map((value, i) => value - step * aggregate[i]!);
 		previous = aggregate;
@@ -108,7 +109,7 @@ class Site {
 	readonly #data: SparseRecords;
 	readonly #task: Task;
 	readonly #momentum: Float64Array;
-	/** Share of the momentum that a round leaves: the task's, or nothing. */
+	/** The fraction of the momentum that is kept each round: the task's value, or zero. */
 	readonly #kept: number;
 	#rounds = 0;
 
@@ -119,7 +120,10 @@ class Site {
 		this.#momentum = new Float64Array(length);
 	}
 
-	/** m <- beta m + (1 - beta) g, on a batch of the site's records drawn with replacement, or its local steps. */
+	/**
+	 * Computes m <- beta m + (1 - beta) g, where g comes from a batch of the participant's records drawn with
+	 * replacement, or from its local steps.
+	 */
 	update(network: SparsePerceptron, parameters: Float32Array, random: () => number): Float64Array {
 		const { clientMomentum, localEpochs } = this.#task;
 		const momentum = this.#momentum;
@@ -136,7 +140,7 @@ class Site {
 		return momentum;
 	}
 
-	/** All records where a batch is all of them. */
+	/** Draws a batch, or returns all records if the batch size is infinite. */
 	#batch(random: () => number): Int32Array {
 		const { rows } = this.#data;
 		const { batch } = this.#task;
@@ -144,7 +148,7 @@ class Site {
 		return Int32Array.from({ length: batch }, () => Math.floor(random() * rows));
 	}
 
-	/** Minus what local steps change. */
+	/** Returns the negated parameter change from the local steps. */
 	#moved(
 		network: SparsePerceptron,
 		parameters: Float32Array,

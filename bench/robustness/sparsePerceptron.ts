@@ -1,14 +1,15 @@
 /**
- * Gradients of a perceptron with one hidden layer of rectifiers and a softmax, over records that are mostly
- * zeros. The robustness experiments take half a million of these gradients a part, of 32 records each:
- * a call of the node's trainer costs more there than the arithmetic in it. The same gradient, as a test says.
+ * Gradients of a perceptron with one ReLU hidden layer and a softmax output, for sparse records. Each part of
+ * the robustness experiments computes half a million such gradients of 32 records each. At that size, the
+ * overhead of calling the node's trainer exceeds the arithmetic. A test checks that both compute the same
+ * gradient.
  */
 import type { Dataset } from "../../src/data/dataset.ts";
 
-/** Records by their values that are not zero. */
+/** Records stored as their nonzero values. */
 export interface SparseRecords {
 	readonly rows: number;
-	/** Of row r: the places from starts[r] to starts[r + 1]. */
+	/** Row r occupies the indices from starts[r] to starts[r + 1]. */
 	readonly starts: Int32Array;
 	readonly columns: Int32Array;
 	readonly values: Float32Array;
@@ -40,7 +41,10 @@ export class SparsePerceptron {
 	readonly #hiddenErrors: Float64Array;
 	readonly #outputs: Float64Array;
 
-	/** Parameters lie as in a model of two dense layers: kernel [inputs, hidden], bias, kernel [hidden, classes], bias. */
+	/**
+	 * Parameters are laid out as in a model with two dense layers: kernel [inputs, hidden], bias, kernel
+	 * [hidden, classes], bias.
+	 */
 	constructor(inputs: number, hidden: number, classes: number) {
 		this.#inputs = inputs;
 		this.#hidden = hidden;
@@ -64,7 +68,7 @@ export class SparsePerceptron {
 		}
 	}
 
-	/** Rows whose label has the largest output. */
+	/** Counts the rows whose label has the largest output. */
 	correct(parameters: Float32Array, records: SparseRecords): number {
 		let correct = 0;
 		for (let row = 0; row < records.rows; row++) {

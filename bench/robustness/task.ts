@@ -13,25 +13,38 @@ export interface Task {
 	readonly sites: number;
 	readonly attackers: number;
 	/**
-	 * Dirichlet(concentration) by label over all sites; or the records sorted by label and cut into as many
-	 * runs as there are honest sites, and for the attackers copies of records of every label.
+	 * A number splits each label among all participants by Dirichlet(concentration). "sorted" sorts the records
+	 * by label and cuts them into one run per honest participant, and gives the attackers copies of records of
+	 * every label.
 	 */
 	readonly split: number | "sorted";
-	/** Images enter by the means of their 2 x 2 squares: a layer that learns nothing, worked out once. */
+	/**
+	 * Whether images are reduced by 2 x 2 average pooling. This layer has no parameters, so it is computed
+	 * once.
+	 */
 	readonly pooled: boolean;
 	readonly hidden: number;
 	readonly rounds: number;
-	/** The attackers follow the protocol before it. */
+	/** The round in which the attack starts. The attackers follow the protocol until then. */
 	readonly attackFrom: number;
-	/** Records of a site's gradient: that of a round, or of each local step; Infinity for all that it has. */
+	/**
+	 * The number of records in a participant's gradient, per round or per local step. Infinity means all of its
+	 * records.
+	 */
 	readonly batch: number;
-	/** Without it a round is one gradient; with it so many passes of steps of `learningRate`, and their sum is sent. */
+	/**
+	 * If set, a round runs this many epochs with step size `learningRate` and sends the sum of the steps.
+	 * Otherwise a round is one gradient.
+	 */
 	readonly localEpochs?: number;
 	readonly learningRate: number;
-	/** The same step in every round, or falling from it in a line to nothing. */
+	/** Whether the step size is constant or decays linearly to zero. */
 	readonly steps: "constant" | "falling";
 	readonly clientMomentum: number;
-	/** Momentum over the sum of its weights, as jobs have it: full length from the first round on. */
+	/**
+	 * Whether momentum is divided by the sum of its weights, as in jobs, so that it has full length from the
+	 * first round.
+	 */
 	readonly correctedMomentum?: boolean;
 }
 
@@ -50,7 +63,10 @@ export const DIGITS: Task = {
 	clientMomentum: 0.9,
 };
 
-/** Rounds as jobs without privacy have them, with the momentum of a job that names no robustness. */
+/**
+ * Rounds as in jobs without differential privacy, with the momentum of a job with default robustness
+ * settings.
+ */
 export const DIGITS_GRADIENTS: Task = {
 	...DIGITS,
 	batch: Number.POSITIVE_INFINITY,
@@ -77,10 +93,10 @@ export const MNIST: Task = {
 
 export interface Dealt {
 	readonly model: Model;
-	/** The attackers are the first. */
+	/** The participants' datasets, with the attackers first. */
 	readonly sites: readonly Dataset[];
 	readonly test: Dataset;
-	/** A few records that all trust. */
+	/** A few records that all participants trust. */
 	readonly root: Dataset;
 }
 
@@ -92,7 +108,7 @@ const MIN_ROWS = 8;
 const ROOT_ROWS = 100;
 const CLASSES = 10;
 
-/** Deals the records; which of them are for the test, and who gets what, comes from the seed. */
+/** Splits the records. The seed determines the test set and each participant's part. */
 export function deal(task: Task, seed: number): Dealt {
 	const images = prepare(SETS.get(task.set)!, catalog.get(task.set)!.description);
 	const all = task.pooled ? averagePooled(images) : images;
@@ -118,12 +134,12 @@ export function deal(task: Task, seed: number): Dealt {
 	};
 }
 
-/** Its arithmetic, for a task's model. */
+/** Creates the perceptron that computes a task's model. */
 export function perceptronOf({ hidden }: Task, { inputs }: Model): SparsePerceptron {
 	return new SparsePerceptron(inputs, hidden, CLASSES);
 }
 
-/** Square images of even width, row by row, at half their width. */
+/** Downsamples square, row-major images of even width to half their width. */
 function averagePooled({ features, columns, ...rest }: Dataset): Dataset {
 	const width = Math.sqrt(columns.length);
 	const half = width / 2;
@@ -138,7 +154,7 @@ function averagePooled({ features, columns, ...rest }: Dataset): Dataset {
 	return { ...rest, features: pooled, columns: columns.slice(0, half * half) };
 }
 
-/** As in Karimireddy et al. 2022: what attackers keep to themselves would be missing, whatever the rule. */
+/** Splits as in Karimireddy et al. 2022. Records held only by attackers would be missing under any rule. */
 function sortedParts(labels: Float32Array, { sites, attackers }: Task, random: () => number): Int32Array[] {
 	const rows = Int32Array.from(labels.keys()).sort((a, b) => labels[a]! - labels[b]! || a - b);
 	const honest = sites - attackers;

@@ -17,15 +17,15 @@ interface Task {
 	readonly training: object;
 	readonly privacy: object;
 	readonly aggregation?: object;
-	/** What is run beside no compression. */
+	/** The settings that are run in addition to no compression. */
 	readonly settings: readonly Setting[];
-	/** Minutes rather than seconds: not among all. */
+	/** Whether the run takes minutes rather than seconds. Such runs are not included in "all". */
 	readonly large?: boolean;
 }
 
 type Setting = readonly [name: string, compression: object];
 
-/** About the training records of a site. */
+/** Roughly the number of training records per participant. */
 const largestWeight = 290;
 const plainSettings: readonly Setting[] = [
 	["8 bits", { bits: 8, largestWeight }],

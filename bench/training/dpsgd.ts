@@ -32,7 +32,7 @@ interface Times {
 const KINDS: readonly StepKind[] = ["plain", "private"];
 const MEMORY_PROCESS = fileURLToPath(new URL("./dpsgdMemory.ts", import.meta.url));
 const PYTHON_SCRIPT = fileURLToPath(new URL("./dpsgd.py", import.meta.url));
-/** Rounds before measuring: graphs are compiled and code is hot. */
+/** The number of warm-up rounds, after which graphs are compiled and code is hot. */
 const WARM_UP = { onnx: 10, tfjs: 2 } as const;
 const MIN_ROUNDS = 3;
 const MEMORY_STEPS = { onnx: 20, tfjs: 4 } as const;
@@ -154,7 +154,7 @@ async function measurePython(
 	try {
 		report = JSON.parse((await run("python3", args)).stdout);
 	} catch (error) {
-		// No Python is as good as none with PyTorch; a script that fails is not.
+		// A missing Python is treated like a missing PyTorch, but a failing script is an error.
 		if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
 	}
 	if (report.torch === undefined || report.plain === undefined)
@@ -184,7 +184,7 @@ function stepRow(model: ModelName, engine: string, step: StepKind, { wall, cpu }
 	};
 }
 
-/** Private over plain: of the least, the median and the CPU times. */
+/** Returns the ratios of DP-SGD to plain training for the minimum, median and CPU times. */
 function overhead(plain: Times, noised: Times): Row {
 	return {
 		min: ratio(Math.min(...noised.wall), Math.min(...plain.wall)),

@@ -1,4 +1,6 @@
-/** One training step with and without privacy, as local training runs it: what the `dpsgd` benchmark measures. */
+/**
+ * One step of local training, with and without differential privacy, as measured by the `dpsgd` benchmark.
+ */
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { convolutionalNetwork } from "../../src/learning/architectures.ts";
 import { type Batch, takeRows } from "../../src/learning/batch.ts";
@@ -30,16 +32,18 @@ const CLASSES = 10;
 
 export interface Steps {
 	readonly parameterCount: number;
-	/** Which runtime computes. */
+	/** The runtime that does the computation. */
 	readonly runtime: string;
-	/** Takes the batch, sums its gradients, clips and noises the sum if private, moves the parameters. */
+	/**
+	 * Gathers the batch, sums its gradients (with clipping and noise for DP-SGD), and updates the parameters.
+	 */
 	step(kind: StepKind): Promise<void>;
-	/** The noise of one step alone, on a sum of zeros. */
+	/** Runs only the noise of one step, on a sum of zeros. */
 	noise(): void;
 	dispose(): Promise<void>;
 }
 
-/** @param batch rows of a step, all of a data set of random rows */
+/** @param batch the number of rows per step, which is the whole of a random dataset */
 export async function prepareSteps(name: ModelName, backend: BackendName, batch: number): Promise<Steps> {
 	const model = MODELS[name]();
 	const trainer = await createTrainer({ model, backend });

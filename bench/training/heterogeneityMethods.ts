@@ -10,7 +10,9 @@ export interface Method {
 	readonly personalization?: Readonly<Record<string, unknown>>;
 }
 
-/** For ten sites of the digits; step sizes are usual ones, not searched for. */
+/**
+ * Settings for ten participants on the digits dataset. The step sizes are common values and were not tuned.
+ */
 const local = { algorithm: "fedavg", localEpochs: 2, localBatch: 32, localLearningRate: 0.1 };
 const adaptive = { ...local, momentum: 0.9, optimizerEpsilon: 1e-3 };
 
@@ -40,11 +42,11 @@ export const METHODS: Readonly<Record<string, Method>> = {
 	"clustered (4)": { training: local, personalization: { method: "clustered", clusters: 4 } },
 };
 
-/** Steps of records' clipped gradients, whose noise is added in shares. */
+/** Steps on clipped per-record gradients, with distributed differential privacy. */
 const summed = { algorithm: "fedsgd", serverLearningRate: 1, localLearningRate: 0.1, localBatch: 32 };
 const tuned = { epochs: 5 };
 
-/** Noise in shares for each record: gradients alone. */
+/** Methods with record-level distributed differential privacy, which use gradients only. */
 export const RECORD_METHODS: Readonly<Record<string, Method>> = {
 	"FedSGD momentum": { training: { ...summed, momentum: 0.5 } },
 	"FedSGD Adam": {
@@ -66,7 +68,7 @@ export const RECORD_METHODS: Readonly<Record<string, Method>> = {
 	},
 };
 
-/** Noise of each site's own in local steps, with the same epsilon for each record. */
+/** Each participant adds its own noise in local steps, with the same epsilon per record. */
 const steps = { algorithm: "fedavg", localEpochs: 1, localLearningRate: 0.2, localBatch: 64 };
 export const SITE_METHODS: Readonly<Record<string, Method>> = {
 	"FedAvg with site noise": { training: steps },
@@ -81,7 +83,7 @@ export interface Experiment {
 	readonly rounds: number;
 	/** Of all sites; public. */
 	readonly trainingRecords: number;
-	/** Largest training part of a site; public. */
+	/** The size of the largest participant's training set, which is public. */
 	readonly largestSite: number;
 	readonly privacy: "none" | "record" | "site";
 	readonly epsilon: number;
@@ -90,7 +92,9 @@ export interface Experiment {
 
 const SAMPLING_RATE = 0.2;
 
-/** The job of a method. Normalization is part of the model, so that FedBN has layers to keep. */
+/**
+ * Returns the job for a method. Normalization is part of the model, so that FedBN has layers to keep local.
+ */
 export function jobOf({ training, personalization }: Method, experiment: Experiment): ResolvedJobSpec {
 	const { set, rounds, trainingRecords, largestSite, epsilon, delta } = experiment;
 	const privacy = {
@@ -106,7 +110,7 @@ export function jobOf({ training, personalization }: Method, experiment: Experim
 	}[experiment.privacy];
 	const batch = {
 		none: {},
-		// Never below what the largest site samples by itself.
+		// The batch is never smaller than the largest participant's own sample.
 		record: { expectedBatch: Math.ceil(SAMPLING_RATE * Math.max(trainingRecords, largestSite)) },
 		site: { localBatch: Math.max(Number(training.localBatch), Math.ceil(SAMPLING_RATE * largestSite)) },
 	}[experiment.privacy];
@@ -125,7 +129,8 @@ export function jobOf({ training, personalization }: Method, experiment: Experim
 			},
 			training: { rounds, evaluateEveryRounds: rounds, ...training, ...batch },
 			privacy,
-			// FedNova and clusters cannot have a bound, and what they are compared with has none either.
+			// FedNova and clustering do not support a norm bound, so the methods that they are compared with run
+			// without one too.
 			robustness: { mode: "none" },
 			personalization,
 		}),

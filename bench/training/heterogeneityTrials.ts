@@ -1,4 +1,4 @@
-/** The worker thread of the heterogeneity benchmark: whole trainings, one after the other. */
+/** The worker thread of the heterogeneity benchmark. It runs complete training runs, one at a time. */
 import { serveTasks } from "../../node/workers/serveTasks.ts";
 import { type Experiment, jobOf, type Method } from "./heterogeneityMethods.ts";
 import { dealUnevenly, trainTogether } from "./sitesInOneProcess.ts";
@@ -13,7 +13,7 @@ export interface Trial {
 }
 
 export interface TrialResult {
-	/** Mean over the sites of each one's accuracy on its own held-out records, and the least of them. */
+	/** The mean and the minimum of the participants' accuracies on their own test sets. */
 	readonly mean: number;
 	readonly worst: number;
 }

@@ -126,7 +126,7 @@ async function outcomesOf(
 	return outcomes;
 }
 
-/** Records go to the organizations in turn, and the first fifth of them is held out. */
+/** Assigns records to the organizations round-robin. The first fifth of the records is the test set. */
 function sitesOf(records: Dataset, count: number): SplitDataset[] {
 	const rows = Array.from({ length: records.rows }, (_, row) => row);
 	const part = (site: number, isHeldOut: boolean) => {

@@ -15,7 +15,9 @@ import { INITIAL_LOCAL_STATE } from "../../src/techniques/training/local/localSt
 import { globalModels } from "../../src/techniques/training/local/localSteps.ts";
 import { planTraining } from "../../src/techniques/training/plan/plan.ts";
 
-/** Deals a shipped data set to sites at random; `seed` also decides which records each holds out. */
+/**
+ * Splits a shipped dataset among participants at random. `seed` also determines each participant's test set.
+ */
 export async function dealToSites(spec: ResolvedJobSpec, sites: number, seed: number): Promise<LocalData[]> {
 	const all = prepare(await loadCatalogDataset(spec.data.set, "data"), spec.data.description);
 	const order = shuffledRows(all.rows, seed);
@@ -32,9 +34,9 @@ export async function dealToSites(spec: ResolvedJobSpec, sites: number, seed: nu
 }
 
 /**
- * Deals a shipped data set unevenly: each class to the sites in proportions drawn from a symmetric
- * Dirichlet(alpha), so that a small alpha leaves most sites with few classes.
- * @param records of the set that are dealt, at most
+ * Splits a shipped dataset into non-IID parts. Each class is divided in proportions drawn from a symmetric
+ * Dirichlet(alpha), so a small alpha leaves most participants with few classes.
+ * @param records the maximum number of records to use
  */
 export async function dealUnevenly(
 	spec: ResolvedJobSpec,
@@ -42,7 +44,7 @@ export async function dealUnevenly(
 ): Promise<LocalData[]> {
 	const all = prepare(await loadCatalogDataset(spec.data.set, "data"), spec.data.description);
 	const kept = Math.min(records, all.rows);
-	// Every so-many-th record, so that no order of the file decides which classes there are.
+	// Take evenly spaced records, so that the file's order does not determine which classes are present.
 	const chosen = gather(
 		all,
 		Int32Array.from({ length: kept }, (_, i) => Math.floor((i * all.rows) / kept)),
@@ -59,20 +61,23 @@ export async function dealUnevenly(
 	);
 }
 
-/** A site with fewer would have next to no held-out records. */
+/** A participant with fewer records would have almost no test records. */
 const MIN_ROWS = 40;
 
 export interface Trained {
-	/** On all sites' held-out records, without noise: in [0, 1]. */
+	/** The accuracy on all participants' test sets, without noise, in [0, 1]. */
 	readonly accuracy: number;
 	readonly noiseMultiplier: number;
 	readonly trainingRecords: number;
 	readonly parameters: Float32Array;
-	/** Each site's own model on its own held-out records; the common one where the job asks for no other. */
+	/**
+	 * The accuracy of each participant's own model on its own test set. This is the global model unless the job
+	 * asks for another.
+	 */
 	readonly ownAccuracies: readonly number[];
 }
 
-/** Runs every round of a job over the sites. */
+/** Runs every round of a job across the participants. */
 export async function trainTogether(
 	spec: ResolvedJobSpec,
 	who: Participation,

@@ -16,7 +16,7 @@ interface Options {
 	readonly parameters: readonly number[];
 }
 
-/** What `trainers.py` prints. */
+/** The output of `trainers.py`. */
 interface Report {
 	readonly torch?: string;
 	readonly opacus?: string;
@@ -24,14 +24,14 @@ interface Report {
 }
 
 interface Measured {
-	/** Those that are trained. */
+	/** The number of trainable parameters. */
 	readonly parameters: number;
 	readonly batch: readonly number[];
-	/** Milliseconds of each step by method; the steps of one place were taken one after the other. */
+	/** The milliseconds of each step, by method. Steps with the same index were run back to back. */
 	readonly times: Readonly<
 		Record<string, { readonly wall: readonly number[]; readonly cpu: readonly number[] }>
 	>;
-	/** Methods that the model does not go with, and what they say. */
+	/** The methods that do not support the model, with their error messages. */
 	readonly refused: Readonly<Record<string, string>>;
 }
 

@@ -16,8 +16,10 @@ const WARM_UP = 2;
 const ROUNDS = 11;
 
 /**
- * @param command of a process that attaches for a trainer of this name to the data directory in its last argument
- * @returns milliseconds of each round, processor milliseconds of both processes for one, and how many parameters went there
+ * @param command starts a process that attaches to the data directory in its last argument, for a trainer of
+ *   this name
+ * @returns the milliseconds of each round, the CPU milliseconds of both processes per round, and the number
+ *   of parameters transferred
  */
 export async function measureTransfer(
 	[program, ...args]: readonly [string, ...string[]],
@@ -61,7 +63,10 @@ export async function measureTransfer(
 	}
 }
 
-/** Of this process and another one so far; NaN where the system does not tell (Linux does). */
+/**
+ * Returns the CPU milliseconds used so far by this process and another one, or NaN if the system does not
+ * report them (Linux does).
+ */
 async function cpuMsWith(pid: number | undefined): Promise<number> {
 	const { user, system } = process.cpuUsage();
 	const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => "");

@@ -23,7 +23,7 @@ const DESCRIPTION: DatasetSchema = {
 	label: { kind: "class", column: "label", classes: ["0", "1"] },
 	features: { count: COLUMNS, bounds: [0, 16], scale: "unit" },
 };
-/** In SQL: a pair of columns decides, but for one record in ten. */
+/** The label in SQL. A pair of columns determines it, except for one record in ten. */
 const LABEL = "CAST(((x0 > 8) <> (x1 > 5)) <> (random() < 0.1) AS INTEGER)";
 
 export const treePasses: Bench<{

@@ -114,7 +114,7 @@ function alone(spec: VerticalTreesJob, holder: Columns) {
 	return evaluate({ classes, intercept, parts: [part], absent: 0 }, [holder], rows);
 }
 
-/** It holds the last fifth out by itself. */
+/** Trains a regression, which automatically uses the last fifth of the records as its test set. */
 function regression(trees: VerticalTreesJob, organizations: readonly Columns[]): number {
 	const datasets = organizations.map(({ dataset, description }) => prepare(dataset, description));
 	const { rows, labels } = datasets[0]!;

@@ -14,7 +14,10 @@ import { planVerticalTrees } from "../../src/techniques/vertical/trees/plan.ts";
 import { roundsOf, type VerticalTreesJob } from "../../src/techniques/vertical/trees/specification.ts";
 import { contribution } from "../../src/techniques/vertical/trees/workerTasks.ts";
 
-/** One organization's columns of the common records. The first of a list has the labels. */
+/**
+ * One organization's columns of the records in the intersection. The first organization in a list has the
+ * labels.
+ */
 export interface Columns {
 	readonly description: DatasetSchema;
 	readonly dataset: Dataset;
@@ -27,8 +30,8 @@ export function sumOf(vectors: readonly Uint32Array[]): Uint32Array {
 }
 
 /**
- * @param isLost whether an organization's contribution misses a round's sum
- * @returns with all contributions, by round and organization
+ * @param isLost whether an organization's contribution is missing from a round's sum
+ * @returns a result that includes all contributions, by round and organization
  */
 export function trainTrees(
 	spec: VerticalTreesJob,

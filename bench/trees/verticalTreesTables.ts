@@ -9,7 +9,10 @@ import type { Columns } from "./verticalTreesRounds.ts";
 const ORGANIZATIONS = [0, 1, 2];
 const GENERATED_COLUMNS = 24;
 
-/** By generated table: each organization's term of the log-odds. Column c is organization c mod 3's. */
+/**
+ * For each generated table, each organization's term of the log-odds. Column c belongs to organization c mod
+ * 3.
+ */
 const TERMS: Readonly<Record<string, (x: Float32Array, k: number) => number>> = {
 	within: (x, k) => 2 * Math.sin(4 * x[k]!) + (x[k + 3]! > 0 && x[k + 6]! > 0 ? 2.25 : -0.75),
 	across: (x, k) => 2 * x[k]! + 6 * x[k + 3]! * x[k + 7]!,
@@ -17,7 +20,10 @@ const TERMS: Readonly<Record<string, (x: Float32Array, k: number) => number>> = 
 
 export const TABLES = ["spambase", "breast-cancer", "digits-8x8", ...Object.keys(TERMS)];
 
-/** Records come in a random order. @param rows of a generated table */
+/**
+ * Returns each organization's columns, with the records in random order.
+ * @param rows the number of rows of a generated table
+ */
 export async function dealtTable(name: string, rows: number, words: RandomWords): Promise<Columns[]> {
 	const term = TERMS[name];
 	if (term === undefined) {

@@ -20,7 +20,7 @@ export const SHORT_BYTES = 64;
  */
 export type ByteStrings = "copies" | "views";
 
-/** @throws Error saying why the bytes are not the canonical encoding of one value */
+/** @throws Error explaining why the bytes are not the canonical encoding of a single value */
 export function readCanonical(bytes: Uint8Array, maximumDepth: number, byteStrings: ByteStrings): unknown {
 	const reader = new Reader(bytes, byteStrings);
 	const value = reader.value(maximumDepth);

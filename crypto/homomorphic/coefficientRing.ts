@@ -10,7 +10,7 @@ import { randomBytes } from "../primitives/random.ts";
 import { degreeFor, type SecurityBits } from "./parameters.ts";
 import { CIPHERTEXT_HEADER, type Opened, openContext, primesOf, readCiphertext } from "./seal.ts";
 
-/** All numbers are modulo 2^48. */
+/** Plaintext arithmetic is modulo 2^48. */
 export const PLAIN_BITS = 48;
 const PLAIN_MODULUS = 2n ** BigInt(PLAIN_BITS);
 const PRIME_BITS = [60, 60, 60, 38];

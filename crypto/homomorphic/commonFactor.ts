@@ -26,7 +26,7 @@ const MAX_MASK = 2 ** 26;
 const SOUNDNESS_BITS = 128;
 const HASH_BYTES = 32;
 
-/** Coefficients from -21 to 21. */
+/** The secrets of a sample, with coefficients from -21 to 21. */
 export interface SampleSecrets {
 	readonly factor: Int32Array;
 	readonly errors: Int32Array;
@@ -143,7 +143,7 @@ export class CommonFactor {
 		);
 	}
 
-	/** Uniform from -2^26 to 2^26 - 1. */
+	/** Samples a mask with coefficients uniform from -2^26 to 2^26 - 1. */
 	#mask(): Int32Array {
 		const words = new Int32Array(randomBytes(4 * this.#ring.degree).buffer as ArrayBuffer);
 		const unused = 31 - Math.log2(MAX_MASK);

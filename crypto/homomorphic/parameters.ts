@@ -24,7 +24,10 @@ const MAX_MODULUS_BITS: Readonly<Record<SecurityBits, Readonly<Record<number, nu
 	256: { 1024: 14, 2048: 29, 4096: 58, 8192: 118, 16384: 237, 32768: 476 },
 };
 
-/** The smallest degree for which such a modulus is secure. @throws AlthingError `encryption.insecure_parameters` */
+/**
+ * Returns the smallest degree at which a modulus of this size is secure.
+ * @throws AlthingError `encryption.insecure_parameters`
+ */
 export function degreeFor(securityBits: SecurityBits, primeBits: readonly number[]): number {
 	const bits = sum(primeBits);
 	const found = Object.entries(MAX_MODULUS_BITS[securityBits]).find(([, most]) => bits <= most);

@@ -9,7 +9,7 @@
 import { AlthingError } from "../error.ts";
 import type { CoefficientRing, Polynomial } from "./coefficientRing.ts";
 
-/** Odd and at most 4 apart, hence pairwise coprime. */
+/** The moduli are odd and at most 4 apart, hence pairwise coprime. */
 const MODULI: readonly bigint[] = [2n ** 47n - 1n, 2n ** 47n - 3n, 2n ** 47n - 5n];
 export const RESIDUES_PER_INTEGER = MODULI.length;
 const INTEGERS = remainderSystem(MODULI);

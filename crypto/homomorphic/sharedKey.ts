@@ -40,7 +40,7 @@ import { decodeResidues, encodeResidues, modulusAt } from "./residues.ts";
 /** The maximum number of parties that share one key. */
 export const MAX_KEY_PARTS = 128;
 const FLOOD_BITS = 121;
-/** Bounds the noise of an opened sum: every party's flooding, and one bit for the rest. */
+/** Bounds the noise of a decrypted sum: every party's flooding noise, plus one bit for all other noise. */
 const NOISE_BITS = FLOOD_BITS + Math.log2(MAX_KEY_PARTS) + 1;
 
 /** The public parameters that all parties agree on before key generation. They must be fresh for each key. */
@@ -152,7 +152,10 @@ export class PublicKeyOfAll {
 		return this.#ring.degree;
 	}
 
-	/** @param residues up to {@link length}, each below its modulus (residues.ts) @throws AlthingError `encryption.too_large` */
+	/**
+	 * @param residues up to {@link length} residues, each below its modulus (residues.ts)
+	 * @throws AlthingError `encryption.too_large`
+	 */
 	encrypt(residues: BigUint64Array): Proven {
 		const ring = this.#ring;
 		const plain = encodeResidues(ring, residues);
@@ -236,7 +239,7 @@ export async function openSum(
 			"encryption.noise_exhausted",
 			"The sum cannot be decrypted: a decryption share is missing, or belongs to another sum or key.",
 		);
-	// Halves modulo an odd number.
+	// Divide by two modulo an odd number.
 	return doubled.map((twice, i) => (twice % 2n === 0n ? twice : twice + modulusAt(i)) / 2n);
 }
 
@@ -285,7 +288,7 @@ function erase({ factor, errors }: SampleSecrets): void {
 	errors.fill(0);
 }
 
-/** Uniform among -1, 0 and 1. */
+/** Samples coefficients uniformly from -1, 0 and 1. */
 function ternaryOf({ degree }: CoefficientRing): Int32Array {
 	const values = new Int32Array(degree);
 	for (let at = 0; at < degree; )

@@ -70,8 +70,8 @@ function compiled(base64: string): object {
 }
 
 /**
- * Runs a kernel's self-test on an instance of its own. Instances share their compiled code, so a later run also tests
- * what V8 has optimized since.
+ * Runs a kernel's self-test on a separate instance. Instances share their compiled code, so a later run also
+ * tests any code that V8 has optimized since.
  */
 export function passesSelfTest(kernel: WasmKernel): boolean {
 	passed.delete(kernel);

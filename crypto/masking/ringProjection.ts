@@ -14,7 +14,10 @@ export const PROJECTIONS = 128;
 
 const littleEndianHost = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 
-/** Coordinates handled together: their 256 subset sums cost less than 8 x 128 conditional additions. */
+/**
+ * The number of coordinates processed together. Their 256 subset sums cost less than 8 x 128 conditional
+ * additions.
+ */
 const GROUP = 8;
 const WORDS_PER_GROUP = PROJECTIONS / 4;
 

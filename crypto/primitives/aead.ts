@@ -9,11 +9,11 @@ const NONCE_BYTES = 12;
 export const AEAD_TAG_BYTES = 16;
 
 /**
- * Encrypts and authenticates. A nonce must never repeat under one key: repeating it gives
- * away the authentication key, so callers use a fresh key or a random nonce each time.
+ * Encrypts and authenticates. A nonce must never repeat under the same key, because that reveals the
+ * authentication key. Callers use a fresh key or a random nonce each time.
  * @param key 32 bytes
  * @param nonce 12 bytes
- * @returns ciphertext followed by the 16-byte tag
+ * @returns the ciphertext followed by the 16-byte tag
  * @throws AlthingError `crypto.bad_key`
  */
 export function seal(

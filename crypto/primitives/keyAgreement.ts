@@ -20,7 +20,7 @@ export interface AgreementKey {
 }
 
 const KEY_BYTES = 32;
-/** The limit of node:crypto. */
+/** The maximum `info` length that node:crypto accepts. */
 const MAX_INFO_BYTES = 1024;
 const ALL_ZERO = new Uint8Array(KEY_BYTES);
 /** DER header of RFC 8410 for id-X25519. */
@@ -61,16 +61,17 @@ export function agree(secret: Uint8Array, publicKey: Uint8Array): Uint8Array {
 }
 
 /**
- * {@link agree} with each of the public keys, in their order.
- * @throws AlthingError `crypto.low_order` when any of them is refused; `crypto.bad_key`
+ * Runs {@link agree} with each public key, in order.
+ * @throws AlthingError `crypto.low_order` if any key is rejected; `crypto.bad_key`
  */
 export function agreeWithEach(secret: Uint8Array, publicKeys: readonly Uint8Array[]): Uint8Array[] {
 	return publicKeys.map((publicKey) => agree(secret, publicKey));
 }
 
 /**
- * u coordinates of the points of order 1, 2, 4 and 8, canonical and not, high bit cleared: every secret
- * gives an all-zero result with them (the list of libsodium's and curve25519-dalek's tests).
+ * The u coordinates of the points of order 1, 2, 4 and 8, in canonical and non-canonical form, with the high
+ * bit cleared. They yield an all-zero result with every secret. The list is from the tests of libsodium and
+ * curve25519-dalek.
  */
 const LOW_ORDER = new Set([
 	"0000000000000000000000000000000000000000000000000000000000000000",

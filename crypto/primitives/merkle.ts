@@ -117,7 +117,7 @@ export function verifyMerkleProof(
 	return verifyLeafHash(root, leafHash(leaf), index, size, proof);
 }
 
-/** {@link verifyMerkleProof} from the leaf's hash. */
+/** Like {@link verifyMerkleProof}, given the leaf's hash. */
 export function verifyLeafHash(
 	root: Uint8Array,
 	hashOfLeaf: Uint8Array,

@@ -1,4 +1,4 @@
-/** The one source of randomness for keys, masks and nonces: the operating system's CSPRNG. */
+/** The only source of randomness for keys, masks and nonces: the operating system's CSPRNG. */
 import { randomFillSync } from "node:crypto";
 
 /**

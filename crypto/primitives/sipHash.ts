@@ -4,7 +4,7 @@
  * parties.
  */
 
-/** 64-bit numbers are pairs of 32-bit ones, the low half first. */
+/** SipHash with each 64-bit number represented as two 32-bit halves, the low half first. */
 export class SipHash {
 	readonly #key: Uint32Array;
 

@@ -11,7 +11,7 @@ import { innerProduct, inverse, inverses } from "./scalars.ts";
 import type { Transcript } from "./transcript.ts";
 
 export interface InnerProductProof {
-	/** Two elements for each halving. */
+	/** Two group elements for each halving round. */
 	readonly halvings: readonly (readonly [Element, Element])[];
 	/** The folded vectors, with {@link REMAINING_VALUES} entries each. */
 	readonly left: readonly bigint[];
@@ -21,7 +21,7 @@ export interface InnerProductProof {
 /** Folding stops at this length, because another round would save few bytes and cost as much as the first. */
 export const REMAINING_VALUES = 4;
 
-/** Vectors of the same length, a power of two. */
+/** Vectors of equal length, which must be a power of two. */
 export interface Vectors {
 	readonly left: readonly bigint[];
 	readonly right: readonly bigint[];

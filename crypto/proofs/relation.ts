@@ -20,7 +20,7 @@ export class Relation {
 	readonly committed: bigint[];
 	constant = 0n;
 
-	/** @param challenge drawn after the secret values were committed to */
+	/** @param challenge must be drawn after the secret values have been committed to */
 	constructor(challenge: bigint, positions: number, commitments: number) {
 		this.#challenge = challenge;
 		this.products = new Array<bigint>(positions).fill(0n);

@@ -186,7 +186,7 @@ function sumAt(sums: Uint8Array, i: number): bigint {
 	return integerOf(bytes);
 }
 
-/** 32 random bits for each sum. */
+/** Derives 32 random bits for each sum from the challenge. */
 function choicesFrom(challenge: Uint8Array): number[] {
 	const words = Array.from({ length: SUMS / 8 }, (_, block) => {
 		const hash = hashFields("althing/proofs/choices/1", challenge, block);

@@ -27,7 +27,10 @@ export function tableBytes(names: number): number {
 	return SEED_BYTES + (Math.ceil(names * (1 + SPARE)) + BAND) * VALUE_BYTES;
 }
 
-/** The number of names that a table of this size was made for: the inverse of {@link tableBytes}. */
+/**
+ * Returns the number of names that a table of this size was built for. This is the inverse of
+ * {@link tableBytes}.
+ */
 export function namesIn(sizeBytes: number): number {
 	return Math.max(0, Math.floor(((sizeBytes - SEED_BYTES) / VALUE_BYTES - BAND) / (1 + SPARE)));
 }

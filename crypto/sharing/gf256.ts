@@ -64,8 +64,8 @@ export function evaluate(
 }
 
 /**
- * The sum of rows of 16 elements, each times its (secret) factor.
- * @param factors one for each row, 1 to 255 of them
+ * Returns the sum of 16-element rows, each multiplied by its (secret) factor.
+ * @param factors one per row, 1 to 255 in total
  * @returns four words
  */
 export function linearCombination(rows: Uint8Array, factors: Uint8Array): Uint32Array {
@@ -106,7 +106,7 @@ export function weightsAtZero(points: readonly number[]): number[] {
 	});
 }
 
-/** a^254 = a^-1 of a public non-zero element. */
+/** Inverts a public nonzero element as a^254 = a^-1. */
 function invertPublic(element: number): number {
 	let result = 1;
 	for (let i = 0; i < 254; i++) result = multiplyByPublic(result, element);

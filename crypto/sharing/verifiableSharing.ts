@@ -177,7 +177,7 @@ export interface SealedShare {
 	readonly holders: number;
 	readonly index: number;
 	readonly sealed: Uint8Array;
-	/** Its proof in the {@link sharingTree}. */
+	/** The share's inclusion proof in the {@link sharingTree}. */
 	readonly path: Uint8Array;
 }
 

@@ -27,7 +27,7 @@ export interface Dealt {
 	readonly commitments: Commitments;
 	/** The secret coefficients, lowest first. Erase them after creating the proof of possession. */
 	readonly coefficients: Readonly<Record<Purpose, readonly Scalar[]>>;
-	/** The values of each holder, in order: the first has index 1. */
+	/** The values of each holder, in order. The first holder has index 1. */
 	readonly values: readonly SecretValues[];
 }
 

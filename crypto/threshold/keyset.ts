@@ -28,11 +28,11 @@ export const GROUPS: Readonly<Record<Purpose, Group>> = {
 export interface Keyset {
 	/** Increases with each decided epoch. */
 	readonly epoch: number;
-	/** The version of the charter whose members hold it. */
+	/** The charter version whose members hold the key. */
 	readonly charterVersion: number;
 	/** t, the number of holders needed to use the key. */
 	readonly threshold: number;
-	/** Sorted; the first has index 1. */
+	/** The holders, sorted. The first has index 1. */
 	readonly holders: readonly PeerId[];
 	readonly commitments: Commitments;
 }
@@ -53,7 +53,7 @@ export interface KeyShare {
 	readonly values: SecretValues;
 }
 
-/** The public key of a purpose: 32 bytes, for `signing` an ordinary Ed25519 key. */
+/** Returns the 32-byte public key for a purpose. For `signing`, it is an ordinary Ed25519 key. */
 export function publicKey(keyset: Keyset, purpose: Purpose): Element {
 	return keyset.commitments[purpose][0] as Element;
 }

@@ -28,10 +28,10 @@ const TOP_MASK = 2 ** TOP_BITS - 1;
 const ORDER_LIMBS = limbsOfPublic(ORDER);
 const EXCESS_LIMBS = limbsOfPublic(ORDER - 2n ** 252n);
 
-/** Coefficients in limbs, lowest first; {@link erasePolynomial} them after use. */
+/** Coefficients as limbs, lowest degree first. Call {@link erasePolynomial} after use. */
 export type Polynomial = readonly Int32Array[];
 
-/** @param coefficients lowest first: the first is the value at 0 */
+/** @param coefficients lowest degree first, so the first is the value at 0 */
 export function polynomialOf(coefficients: readonly Scalar[]): Polynomial {
 	return coefficients.map(toLimbs);
 }
@@ -41,9 +41,9 @@ export function erasePolynomial(polynomial: Polynomial): void {
 }
 
 /**
- * The value at a holder's index.
- * @param at public, from 1 to {@link MAX_INDEX}
- * @throws RangeError for other indices: 0 would be the secret itself
+ * Evaluates the polynomial at a holder's index.
+ * @param at a public index from 1 to {@link MAX_INDEX}
+ * @throws RangeError for any other index, since 0 would yield the secret itself
  */
 export function evaluate(polynomial: Polynomial, at: number): Scalar {
 	if (!Number.isInteger(at) || at < 1 || at > MAX_INDEX)

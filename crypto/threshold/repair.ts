@@ -28,7 +28,7 @@ import {
 import { weightsAt } from "./polynomial.ts";
 
 export interface SplitShare {
-	/** One for each helper, in the order of their indices. */
+	/** One piece for each helper, in the order of their indices. */
 	readonly pieces: readonly SecretValues[];
 	/** The commitment to each piece. */
 	readonly commitments: Commitments;

@@ -49,7 +49,7 @@ export interface SigningSession {
 	readonly message: Uint8Array;
 }
 
-/** The secrets behind one commitment, for one signature. */
+/** The secret nonces behind one commitment, valid for a single signature. */
 export class SigningNonces {
 	readonly commitment: NonceCommitment;
 	#nonces: Nonces | undefined;
@@ -193,7 +193,7 @@ function requireSigners(keyset: Keyset, commitments: readonly NonceCommitment[])
 	if (!areHolders || !areEnough || !commitments.every(isNonceCommitment)) throw badCommitments();
 }
 
-/** z G = D + rho E + c lambda Y. */
+/** Checks a signature share: z G = D + rho E + c lambda Y. */
 function isShareOf(
 	session: SigningSession,
 	preparation: Preparation,

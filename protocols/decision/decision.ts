@@ -306,8 +306,9 @@ export class Decision {
 	}
 
 	/**
-	 * Own statements and the leader's proposals, those that finalize and those of this and the last iteration, as long
-	 * as no certificate has made them superfluous.
+	 * Returns this member's statements and the leaders' proposals, or all members' statements with
+	 * `everybodys`. Only final statements and those of the current and previous iteration are included, unless
+	 * a certificate has superseded them.
 	 */
 	#statements(everybodys: boolean): SignedStatement[] {
 		const { self, leaderOf } = this.#options;

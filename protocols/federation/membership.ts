@@ -335,7 +335,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			decision.sleep();
 			return;
 		}
-		// Without a quorum only absence counts, and that is measured in hours.
+		// Without a quorum, only the absence timeout applies, and it is measured in hours.
 		if (!this.#isTicking) out.timer(TICK, this.#isQuorumLinked() ? DECISION_TICK_MS : 10 * DECISION_TICK_MS);
 		this.#isTicking = true;
 	}

@@ -73,7 +73,7 @@ export interface InterruptedExchange extends ExchangeSecrets {
 
 /** The known bounds on the length of another organization's list while it arrives. */
 export interface ListLength {
-	/** It has at least this many keys, and no more than this many have arrived. */
+	/** The list has at least `keys` keys, and no more than that many have arrived. */
 	readonly keys: number;
 	readonly maximumKeys: number;
 }

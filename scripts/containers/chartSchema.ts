@@ -9,7 +9,7 @@ export const CHART_SCHEMA = "configs/helm/althing/values.schema.json";
 
 const text = z.string();
 const texts = z.record(text, text);
-/** Kubernetes' own structures, which its API server checks. */
+/** Kubernetes structures, which its API server validates. */
 const object = z.looseObject({});
 const objects = z.array(object);
 

@@ -13,7 +13,7 @@ export class Podman {
 			`--root=${join(folder, "storage")}`,
 			`--runroot=${join(folder, "run")}`,
 			`--tmpdir=${join(folder, "libpod")}`,
-			// Kubernetes' usual runtime. crun does not support machines with both versions of cgroups.
+			// runc is the usual Kubernetes runtime. crun does not support machines with both cgroup versions.
 			"--runtime=runc",
 			"--cgroup-manager=cgroupfs",
 			"--events-backend=none",

@@ -4,7 +4,10 @@ import { promisify } from "node:util";
 
 const TIMEOUT_MS = 420_000;
 
-/** @returns its standard output @throws Error with its standard error, and its exit code as `code` */
+/**
+ * @returns the program's standard output
+ * @throws Error with the program's standard error, and its exit code as `code`
+ */
 export async function run(program: string, args: readonly string[], cwd?: string): Promise<string> {
 	const { stdout } = await promisify(execFile)(program, args, { cwd, timeout: TIMEOUT_MS });
 	return stdout.trim();

@@ -23,7 +23,10 @@ const JOB = {
 	privacy: { mechanism: "distributed_gaussian", epsilon: 4, delta: 1e-6, samplingRate: 0.4, clippingNorm: 1 },
 };
 
-/** One command in a container of its own. @returns its output */
+/**
+ * Runs one command in its own container.
+ * @returns the command's output
+ */
 export function runConfined(podman: Podman, args: readonly string[]): Promise<string> {
 	return podman.run("--rm", ...CONFINED, "--workdir=/tmp", IMAGE, ...args);
 }
@@ -43,7 +46,10 @@ export async function tryContainer(podman: Podman, folder: string): Promise<void
 	assert.equal(await podman.call("wait", name), "0");
 }
 
-/** From an empty volume to a trained model, which outlasts a move to another machine and a kill. */
+/**
+ * Takes a pod from an empty volume to a trained model, and checks that the model survives a move to another
+ * machine and a kill.
+ */
 export async function tryPod(podman: Podman, folder: string): Promise<void> {
 	const chart = await render({ "image.tag": IMAGE.split(":")[1] });
 	const pod = new Pod(podman, folder, chart["StatefulSet/althing"].spec.template.spec, {
@@ -103,7 +109,10 @@ async function assertConfined(podman: Podman, name: string): Promise<void> {
 		assert.match(seen, line);
 }
 
-/** Probes as a container engine does. @throws Error with the container's log when it ends, or takes too long */
+/**
+ * Probes a container as a container engine does.
+ * @throws Error with the container's log if it exits or times out
+ */
 async function untilPasses(podman: Podman, name: string, probe: () => Promise<unknown>): Promise<void> {
 	const deadline = Date.now() + START_MS;
 	for (;;) {

@@ -24,7 +24,7 @@ const number = z.number();
 const delta = number;
 const count = number;
 
-/** One kind of mechanism in a heterogeneous composition, with the failure probability beside it. */
+/** One kind of mechanism in a heterogeneous composition, together with its failure probability. */
 const part = z.discriminatedUnion("type", [
 	z.strictObject({ type: z.literal("gaussian"), sigma: number, count }),
 	z.strictObject({ type: z.literal("poisson_gaussian"), q: number, sigma: number, count }),
@@ -118,7 +118,8 @@ export const boundFamilies: Readonly<Record<string, Family>> = {
 		event: selfComposed(poissonSampled(params.q, { kind: "laplace", scale: params.scale }), params.count),
 		delta: params.delta,
 	})),
-	// (epsilon, d)-DP is epsilon-DP that fails altogether with probability d: the failures come off delta first.
+	// Treat (epsilon, d)-DP as epsilon-DP that fails completely with probability d, and subtract the failures
+	// from delta first.
 	heterogeneous: epsilonFamily({ parts: z.array(part), delta }, (params) => ({
 		event: composed(...params.parts.map((one) => selfComposed(mechanismOf(one), one.count))),
 		delta: params.parts.reduce(

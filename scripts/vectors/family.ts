@@ -8,7 +8,7 @@ export type Figures = Readonly<Record<string, number | readonly number[]>>;
 /** A family of reference vectors. */
 export interface Family {
 	/**
-	 * @param primary the figure the entry is about; others may be left out
+	 * @param primary the quantity that the entry is about; others may be omitted
 	 * @throws AlthingError for parameters this family does not have, or values out of range
 	 */
 	readonly evaluate: (params: unknown, primary: string) => Figures;

@@ -16,7 +16,7 @@ import { type Family, family } from "./family.ts";
 
 const number = z.number();
 
-/** Coefficients shown by the reference. */
+/** The number of coefficients that the reference shows. */
 const SHOWN = 8;
 
 export const otherFamilies: Readonly<Record<string, Family>> = {

@@ -24,7 +24,7 @@ import { libraryFractionalRdp } from "./librarySeries.ts";
 const number = z.number();
 const orders = z.array(z.number().min(1)).min(1);
 
-/** Curves are kept above order 1; the divergence of order 1 is their limit. */
+/** Curves are defined only above order 1. The divergence of order 1 is their limit. */
 const aboveOne = (order: number): number => (order === 1 ? 1 + 1e-12 : order);
 
 /** RDP at any orders, in the order given. */
@@ -107,7 +107,7 @@ export const renyiFamilies: Readonly<Record<string, Family>> = {
 	rdp_exponential_mechanism_orders: family({ epsilon: number, orders }, ({ epsilon, orders: at }) => ({
 		rdp: rdpAt({ kind: "boundedRange", epsilon }, at),
 	})),
-	// The failure probability is charged to delta, beside the curve.
+	// The failure probability is charged to delta, separately from the curve.
 	rdp_pure_dp_orders: family({ epsilon: number, delta: number, orders }, ({ epsilon, orders: at }) => ({
 		rdp: rdpAt({ kind: "pureDp", epsilon }, at),
 	})),

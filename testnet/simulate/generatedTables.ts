@@ -19,7 +19,7 @@ interface Chance {
 
 interface Generator {
 	readonly description: DatasetSchema;
-	/** The codes of one record, then its label. */
+	/** Generates the codes of one record, followed by its label. */
 	record(chance: Chance): number[];
 }
 

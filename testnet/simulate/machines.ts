@@ -22,7 +22,7 @@ export interface SimulationOptions<Message, Task, Result> {
 	readonly seed: number;
 	/** The range of the uniformly distributed message latency. Defaults to 5 to 40 ms. */
 	readonly latencyMs?: readonly [number, number];
-	/** Chance that a message is lost, 0 to 1. Default 0. */
+	/** The probability that a message is lost, 0 to 1. Default 0. */
 	readonly lossProbability?: number;
 	readonly encode: (message: Message) => Uint8Array;
 	readonly decode: (bytes: Uint8Array) => Message;
@@ -129,7 +129,7 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		this.#interceptors.push(interceptor);
 	}
 
-	/** Called with each output after the step that made it. */
+	/** Registers a listener that receives each output after the step that produced it. */
 	onOutput(listener: (peer: PeerId, output: Output, nowMs: number) => void): void {
 		this.#listeners.push(listener);
 	}

@@ -40,7 +40,7 @@ export const realClock: SimulationClock = {
 interface Due {
 	readonly atMs: number;
 	readonly order: number;
-	/** Undefined once cancelled. */
+	/** The callback, or undefined once it is canceled. */
 	callback: (() => void) | undefined;
 }
 
@@ -65,7 +65,7 @@ export class VirtualClock implements SimulationClock {
 		};
 	}
 
-	/** Runs the next callback; false when none is left. */
+	/** Runs the next callback. Returns false if there is none. */
 	step(): boolean {
 		for (;;) {
 			const due = pop(this.#heap);
@@ -440,7 +440,7 @@ export class SimulatedNetwork implements Network {
 			const received = copy(packet);
 			const sizeBytes = sizeOf(packet);
 			this.#count(to).bytesOut += sizeBytes;
-			// A loss is drawn when the packet leaves, so that a run with one seed is reproducible.
+			// Losses are drawn when the packet is sent, so that a run is reproducible from its seed.
 			const losesThere = this.#world.loses();
 			const losesBack = this.#world.loses();
 			this.#inOrder(`${to}|${lane}`, this.#world.delayMs(sizeBytes), () => {

@@ -11,13 +11,13 @@ import { isDark } from "./theme.ts";
 interface ChartProps {
 	/** Unique on its page. */
 	readonly title: string;
-	/** Ascending whole numbers, such as rounds; with `isTime`, milliseconds since 1970. */
+	/** The x values: ascending integers such as rounds or, with `isTime`, milliseconds since 1970. */
 	readonly x: { readonly label: string; readonly values: readonly number[]; readonly isTime?: boolean };
 	/** Each series has a unique label and one value per `x`. */
 	readonly series: readonly {
 		readonly label: string;
 		readonly values: readonly (number | null | undefined)[];
-		/** Drawn as a band around the line. */
+		/** Intervals, drawn as a band around the line. */
 		readonly intervals?: readonly (Interval | undefined)[];
 		/** Shown in the legend and the table instead of the formatted values. */
 		readonly texts?: readonly (string | undefined)[];

@@ -5,7 +5,7 @@ import { useAction } from "../rpc/hooks.ts";
 import { Failure } from "./states.tsx";
 
 interface ConfirmProps {
-	/** A verb, on the button that opens the dialog and on the one that confirms. */
+	/** The verb shown on the button that opens the dialog and on the confirmation button. */
 	readonly label: string;
 	/** The question that the dialog asks. */
 	readonly title: string;

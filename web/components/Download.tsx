@@ -9,7 +9,7 @@ interface SavedFile {
 	readonly content: BlobPart;
 }
 
-/** The browser reads the content some time after the click. */
+/** How long the content is kept. The browser reads it some time after the click. */
 const KEEP_MS = 60_000;
 
 /** Fetches a file by the path that `model.export` returned. */

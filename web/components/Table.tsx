@@ -38,7 +38,7 @@ interface TableProps<Row> {
 	readonly pageSize?: number;
 	/** Shown when there are no rows. */
 	readonly empty?: ComponentChildren;
-	/** More controls beside the filter. */
+	/** Additional controls next to the filter. */
 	readonly tools?: ComponentChildren;
 }
 
@@ -141,7 +141,7 @@ function Pager(props: {
 	readonly onTurn: (index: number) => void;
 }) {
 	const { index, last, offset, rows } = props.page;
-	// Not `disabled`, which would take the focus away on the last page.
+	// Avoid `disabled`, which would drop the focus on the last page.
 	return (
 		<nav class="row end" aria-label={`Pages of ${props.label}`}>
 			<span class="muted" role="status">

@@ -40,9 +40,9 @@ export function Meter(props: {
 	readonly max: number;
 	/** A reserved or requested amount, drawn hatched on top of `value`. */
 	readonly pending?: number | undefined;
-	/** Default: the percentage. */
+	/** The label. Defaults to the percentage. */
 	readonly text?: string | undefined;
-	/** Default: warning from 80%, bad from 95%. Progress is `active`. */
+	/** Defaults to warning from 80% and bad from 95%. Use `active` for progress. */
 	readonly tone?: Tone | undefined;
 }) {
 	const shareOf = (value: number) => Math.min(1, Math.max(0, value / props.max || 0));

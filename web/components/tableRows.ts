@@ -22,7 +22,9 @@ export function filterRows<Row>(
 	});
 }
 
-/** Stable; `site-2` comes before `site-10`, and rows without a value come last in either direction. */
+/**
+ * Sorts rows stably. `site-2` comes before `site-10`, and rows without a value come last in either direction.
+ */
 export function sortRows<Row>(rows: readonly Row[], value: ValueOf<Row>, isDescending: boolean): Row[] {
 	const sign = isDescending ? -1 : 1;
 	return rows

@@ -6,7 +6,7 @@ import type { MethodName, ParamsOf, ProblemDocument, ResultOf } from "./types.ts
 interface Sending {
 	readonly method?: "GET" | "POST" | "DELETE";
 	readonly json?: unknown;
-	/** Default: the session's. */
+	/** The secret to authenticate with. Defaults to the session's. */
 	readonly secret?: string;
 	readonly signal?: AbortSignal | undefined;
 }

@@ -14,7 +14,7 @@ const WATCH_MS = 2_000;
 const FIRST_RETRY_MS = 500;
 const LONGEST_RETRY_MS = 10_000;
 
-/** `stale`: anything may have changed. */
+/** Receives a node event, or `stale` when anything may have changed. */
 type Listener = (event: NodeEvent | "stale") => void;
 const listeners = new Set<Listener>();
 
@@ -57,7 +57,7 @@ export function followWhileVisible(): () => void {
 	};
 }
 
-/** Follows the node's events, and connects again whenever the stream ends, until `stop` aborts. */
+/** Follows the node's events until `stop` aborts, and reconnects whenever the stream ends. */
 async function followEvents(stop: AbortSignal): Promise<void> {
 	let retryMs = FIRST_RETRY_MS;
 	while (!stop.aborted) {
@@ -82,7 +82,7 @@ async function readStream(stop: AbortSignal): Promise<void> {
 		}
 	}
 	try {
-		// Not EventSource, which cannot send an Authorization header.
+		// EventSource is not used because it cannot send an Authorization header.
 		const { body } = await send("/events", { signal: AbortSignal.any([stop, silent.signal]) });
 		refetchAll();
 		connection.value = "live";

@@ -26,7 +26,7 @@ export interface Query<T> {
 interface Liveness {
 	/** Event type prefixes, such as `job.` or `job.state`. */
 	readonly on?: readonly string[];
-	/** Only events of this job (full id). */
+	/** Restricts the events to the job with this full id. */
 	readonly job?: string | undefined;
 	/** The polling interval, for data that changes without an event. */
 	readonly everyMs?: number;

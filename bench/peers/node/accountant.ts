@@ -1,4 +1,7 @@
-/** Milliseconds to state epsilon after each step of a job that spends all of its budget, set-up included. */
+/**
+ * Measures the milliseconds to compute epsilon after each step of a job that spends its whole budget,
+ * including setup.
+ */
 import assert from "node:assert/strict";
 import { gaussian, poissonSampled, selfComposed } from "../../../src/privacy/accounting/events.ts";
 import { tightAnswer } from "../../../src/privacy/budget/statement.ts";

@@ -1,4 +1,4 @@
-/** Launches built daemons that found a federation, register their data, and then have nothing to do. */
+/** Launches built daemons that found a federation, register their data, and then stay idle. */
 import { once } from "node:events";
 import { withDaemons } from "../../daemons/builtDaemons.ts";
 import { DATA, startFleet } from "../../daemons/fleetOfJobs.ts";

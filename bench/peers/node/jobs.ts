@@ -1,4 +1,7 @@
-/** Seconds for new daemons to complete the `jobs` benchmark's jobs: all at once, or each when the last is complete. */
+/**
+ * Measures the seconds that new daemons need for the `jobs` benchmark's jobs, either concurrently or one
+ * after another.
+ */
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { EventFeed, endOf } from "../../../testnet/eventFeed.ts";

@@ -1,4 +1,7 @@
-/** CPU seconds of both sides of the `psi` benchmark's intersection: by psi.js if its folder is given, or by Althing. */
+/**
+ * Measures the CPU seconds of both sides of the `psi` benchmark's intersection, with psi.js if its folder is
+ * given and with Althing otherwise.
+ */
 import assert from "node:assert/strict";
 import { curveRow, openMinedRow } from "../../computing/psi.ts";
 import { readSetting, say } from "./measurement.ts";

@@ -1,4 +1,7 @@
-/** Median milliseconds of the `dpsgd` benchmark's steps, and gradients for PyTorch to compare its own with. */
+/**
+ * Measures the median milliseconds of the `dpsgd` benchmark's steps, and writes gradients for comparison with
+ * PyTorch's.
+ */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { randomBytes } from "../../../crypto/primitives/random.ts";

@@ -75,7 +75,7 @@ export const accountant: Comparison = {
 			const work = `Privacy accounting per step, mean of ${amount(job.steps)}`;
 			return { work, unit: "ms", figure: "ms", ours, peers: [peer], limit };
 		};
-		// Set-up weighs more in a short job.
+		// Setup costs matter more in a short job.
 		return [await row(100), await row(1000)];
 	},
 };
@@ -87,7 +87,8 @@ export const mpc: Comparison = {
 		const ours = await runner.measure("mpc", ALTHING, runner.node("mpc", setting));
 		const program = runner.python("numeric", "mpyc_products", setting, `-M${setting.parties}`, "--no-log");
 		const peers = [await runner.measure("mpc", "MPyC", program)];
-		// Elements of 16 bytes: two of keystream for a share of zero, and one sent.
+		// Each multiplication needs three 16-byte elements: two from the keystream for a share of zero, and one
+		// that is sent.
 		const limit = 1e6 * 16 * (2 / machine.aesBytesPerSecond + 1 / machine.loopbackBytesPerSecond);
 		const work = `Three-party MPC, CPU per party and multiplication, batch ${amount(setting.products)}`;
 		return [{ work, unit: "µs", figure: "us", ours, peers, limit }];

@@ -13,25 +13,25 @@ import { sliceDataset } from "../../../testnet/dataSlices.ts";
 import { qualityOf } from "../../../testnet/pooledBaseline.ts";
 import { SITES } from "../limits.ts";
 
-/** Four times chance, which even a short run reaches. */
+/** Four times the accuracy of guessing, which even a short run reaches. */
 const MIN_ACCURACY = 0.4;
 
-/** With the keys of the job file's `training` and `privacy`, for python/federated_task.py. */
+/** A job for python/federated_task.py. It also has the keys of the job file's `training` and `privacy`. */
 export interface FederatedJob {
 	readonly name: string;
 	readonly rounds: number;
-	/** Of the perceptron, from features to classes. */
+	/** The perceptron's layer widths, from features to classes. */
 	readonly widths: readonly number[];
 	readonly expectedBatch: number;
 }
 
 export interface SharedJob {
 	readonly job: FederatedJob;
-	/** Records that no site has. */
+	/** Test records that no organization holds. */
 	readonly test: Dataset;
 }
 
-/** Reads the job of a shipped data set, and writes each site's records into `folder` as float32. */
+/** Reads the job of a shipped dataset, and writes each organization's records into `folder` as float32. */
 export async function shareJob(name: string, rounds: number, folder: string): Promise<SharedJob> {
 	const file = new URL(`../../../configs/jobs/${name}.yaml`, import.meta.url);
 	const { model, training, privacy } = parse(await readFile(file, "utf8"));
@@ -49,9 +49,10 @@ export async function shareJob(name: string, rounds: number, folder: string): Pr
 }
 
 /**
- * Asks the nodes of a running testnet, whose own verdict waits for a baseline that takes longer than the job.
- * @param home has their directories
- * @throws AlthingError `bench.wrong_result` unless all have the same model, and it has learned
+ * Checks the model by querying the nodes of a running testnet. The testnet's own verdict waits for a baseline
+ * that takes longer than the job.
+ * @param home the folder with the nodes' directories
+ * @throws AlthingError `bench.wrong_result` unless all nodes have the same model and it has learned
  */
 export async function checkTestnet(home: string, job: string, test: Dataset): Promise<void> {
 	const clients = await Promise.all(

@@ -15,7 +15,7 @@ import type { Comparison } from "./comparison.ts";
 import { checkTestnet, type FederatedJob, type SharedJob, shareJob } from "./federatedJobs.ts";
 
 const [SMALL, LARGE] = ["digits-8x8", "mnist10k"];
-/** With more, the testnet kills nodes. */
+/** With more rounds, the testnet kills nodes. */
 const ROUNDS = MIN_ROUNDS_FOR_SCRIPT - 1;
 const MEMORY_SAMPLE_MS = 1000;
 /** How often FLARE's clients ask for a task; its default is 2 s. */
@@ -70,7 +70,7 @@ function measureTestnet(runner: Runner, { job, test }: SharedJob): Promise<Outco
 	});
 }
 
-/** Each peer starts once, and trains one job after the other. */
+/** Each peer system starts once, and trains the jobs one after another. */
 function peersOf(runner: Runner, small: FederatedJob, large: FederatedJob) {
 	const measure = (system: string, peer: "flower" | "flare", jobs: FederatedJob[], options = {}) => {
 		const program = runner.python(peer, `${peer}_deployment`, { sites: SITES, jobs, ...options });
@@ -88,7 +88,8 @@ function peersOf(runner: Runner, small: FederatedJob, large: FederatedJob) {
 			simulated: true,
 			pollSeconds: FLARE_POLL_SECONDS.simulated,
 		}),
-		// Flower's rounds are long, and each starts new processes, so that more of them would warm nothing up.
+		// Flower's rounds are long and each starts new processes, so additional rounds would not warm anything
+		// up.
 		flower: measure("Flower", "flower", [
 			{ ...small, rounds: 2 },
 			{ ...large, rounds: 1 },
@@ -96,7 +97,10 @@ function peersOf(runner: Runner, small: FederatedJob, large: FederatedJob) {
 	};
 }
 
-/** Follows a job to its last round. Rounds count from the end of the first; a single one from its start, "round 0". */
+/**
+ * Follows a job to its last round. Timing starts at the end of the first round or, for a single round, at its
+ * start ("round 0").
+ */
 async function watchRounds(
 	{ pid, next, startedMs }: Running,
 	{ name, rounds }: FederatedJob,

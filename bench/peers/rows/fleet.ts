@@ -1,4 +1,4 @@
-/** Nodes with many jobs, and nodes with none. */
+/** Compares nodes that run many jobs, and idle nodes. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../../crypto/error.ts";
 import { CORES, roundLimit, SITES } from "../limits.ts";
@@ -30,7 +30,7 @@ export const idle: Comparison = {
 	async measure({ runner, machine, isShort }) {
 		const setting = { sites: SITES, jobs: [] };
 		const watch = (running: Running) => watchIdle(running, isShort ? 1 : 50, isShort ? 2 : 60);
-		// Side by side, since idle nodes do not compete.
+		// Measure concurrently, since idle nodes do not compete for CPU.
 		const [ours, ...peers] = await Promise.all([
 			runner.measure("idle", ALTHING, runner.node("idle", setting), watch),
 			runner.measure("idle", "Flower", runner.python("flower", "flower_deployment", setting), watch),
@@ -44,7 +44,7 @@ export const idle: Comparison = {
 	},
 };
 
-/** Means over the nodes that the launcher names, each with the processes that it started. */
+/** Returns means over the nodes that the launcher reports, each including the processes that it started. */
 async function watchIdle({ pid, next }: Running, settleSeconds: number, seconds: number): Promise<Figures> {
 	const named = (await next("idle")).pids as number[];
 	await sleep(settleSeconds * 1000);

@@ -7,9 +7,9 @@ import { inTurns } from "../turns.ts";
 import type { Comparison } from "./comparison.ts";
 
 const BITS = 16;
-/** Flower leaves the number to its user; this is a client and 20 neighbours. */
+/** Flower leaves the number of shares to the user. This value covers a client and 20 neighbors. */
 const FLOWER_SHARES = 21;
-/** A larger cohort takes Flower minutes. */
+/** Flower needs minutes for a larger cohort. */
 const MAX_FLOWER_PARTICIPANTS = 100;
 
 export const sum: Comparison = {

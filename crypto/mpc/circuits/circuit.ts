@@ -16,7 +16,7 @@ export type Gate =
 	| { readonly op: "not"; readonly a: Row; readonly lanes: number }
 	/** The lanes of `a` starting at `from`. */
 	| { readonly op: "part"; readonly a: Row; readonly from: number; readonly lanes: number }
-	/** Lanes of `a`, then those of `b`. */
+	/** Concatenates the lanes of `a` and `b`. */
 	| { readonly op: "join"; readonly a: Row; readonly b: Row; readonly lanes: number };
 
 export interface BooleanCircuit {

@@ -241,7 +241,7 @@ export class Garbling extends Labelled {
 		this.#inBatches(first, count, (from, _, lanes) => this.gates.clearColours(from, from, lanes));
 	}
 
-	/** The garbled circuit, in order: pieces of {@link pieceLengths} bytes. */
+	/** Yields the garbled circuit in order, in pieces of {@link pieceLengths} bytes. */
 	*pieces(): Generator<Uint8Array, void, void> {
 		const run = this.run();
 		run.next();

@@ -1,7 +1,7 @@
 /** Circuits for unsigned integer arithmetic, as ripple chains with one AND gate per bit. */
 import type { Bit, Bits, BooleanCircuitBuilder } from "./circuit.ts";
 
-/** a + b, one bit longer than the longer of them. */
+/** Returns a + b, which is one bit longer than the longer operand. */
 export function add(circuit: BooleanCircuitBuilder, a: Bits, b: Bits): Bits {
 	const sum: Bit[] = [];
 	let carry: Bit = false;
@@ -15,7 +15,7 @@ export function add(circuit: BooleanCircuitBuilder, a: Bits, b: Bits): Bits {
 	return [...sum, carry];
 }
 
-/** a < b: the borrow of a - b. */
+/** Returns a < b, computed as the borrow of a - b. */
 export function isLess(circuit: BooleanCircuitBuilder, a: Bits, b: Bits): Bit {
 	let borrow: Bit = false;
 	for (let i = 0; i < Math.max(a.length, b.length); i++) {

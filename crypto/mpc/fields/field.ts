@@ -354,7 +354,7 @@ export class Field {
 		return bits;
 	}
 
-	/** Elements as integers in [0, p), divided by 2^shift and rounded down. */
+	/** Treats the elements as integers in [0, p), divides them by 2^shift and rounds down. */
 	shiftRight(a: BigUint64Array, shift: number): BigUint64Array {
 		if (!(shift >= 0 && shift < 64 * this.words - 1))
 			throw new AlthingError(

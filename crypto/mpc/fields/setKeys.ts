@@ -75,7 +75,7 @@ export function contributionTo(other: number, own: Parties, seed: Uint8Array): U
 }
 
 export interface SetKeys {
-	/** In the order of {@link setsWith}. */
+	/** The keys, in the order of {@link setsWith}. */
 	readonly keys: readonly Uint8Array[];
 	/** For each other party, a 32-byte value that both must agree on. This party's entry is empty. */
 	readonly checks: readonly Uint8Array[];

@@ -114,7 +114,7 @@ export class ProductRing {
 
 /** The sizes in bytes of the protocol's messages. */
 export interface ProductSizes {
-	/** {@link KeyHolder.publicKeys}. */
+	/** The size of {@link KeyHolder.publicKeys}. */
 	readonly keys: number;
 	/** The output of {@link KeyHolder.encrypt}. */
 	readonly vector: number;
@@ -222,7 +222,7 @@ export class KeyHolder {
 		this.#received = new Stream(context, this.publicKeys, "multiplier");
 	}
 
-	/** @param elements up to {@link SLOTS} */
+	/** @param elements up to {@link SLOTS} field elements */
 	encrypt(elements: BigUint64Array): Uint8Array {
 		const { parts, residues } = this.#ring;
 		const numbers = residues.of(elements);
@@ -371,7 +371,7 @@ export class ProductSum {
 	}
 
 	/**
-	 * @param elements up to {@link SLOTS}
+	 * @param elements up to {@link SLOTS} field elements
 	 * @throws AlthingError `encryption.too_long` if the sum exceeds 65,536 products
 	 */
 	add({ ciphertexts }: EncryptedFactor, elements: BigUint64Array): void {

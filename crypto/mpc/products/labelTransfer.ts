@@ -37,7 +37,10 @@ export class LabelReceiver {
 		this.#pairs = this.#offer.pairs(this.#context, answer, COLUMNS);
 	}
 
-	/** @param bits 0 or 1 each @returns the message to the other side, and the labels, one after another */
+	/**
+	 * @param bits the choice bits, each 0 or 1
+	 * @returns the message for the other party, and the concatenated labels
+	 */
 	choose(bits: Uint8Array): { readonly message: Uint8Array; readonly labels: Int32Array } {
 		const batch = this.#batches++;
 		const pairs = this.#pairs.map(

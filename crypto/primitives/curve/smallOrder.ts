@@ -1,7 +1,7 @@
 /** The points of order 1, 2, 4 and 8 on edwards25519. */
 import { toHex } from "../../encoding/cbor.ts";
 
-/** Their y coordinates, canonical and not, sign bit cleared. */
+/** The y coordinates of these points, in canonical and non-canonical form, with the sign bit cleared. */
 const SMALL_ORDER = new Set([
 	"0000000000000000000000000000000000000000000000000000000000000000",
 	"0100000000000000000000000000000000000000000000000000000000000000",

@@ -24,7 +24,7 @@ export const CLAIM_BYTES = 4 * CLAIM_WORDS;
 export interface ClaimSide {
 	/** 32 bytes that both parties derive from the exchange. */
 	readonly claimKey: Uint8Array;
-	/** {@link HASH_WORDS} words for each own key. */
+	/** {@link HASH_WORDS} words for each of this party's keys. */
 	readonly hashes: Uint32Array;
 }
 
@@ -32,10 +32,11 @@ export interface ClaimSide {
 const SLOTS_PER_KEY = 2;
 
 /**
- * The receiver's side.
- * @param values {@link VALUE_WORDS} words for each own key
+ * Finds the intersection on the receiver's side.
+ * @param values {@link VALUE_WORDS} words for each of the receiver's keys
  * @param tags {@link CHOICES} values for each of the sender's keys
- * @returns indices of own keys in the intersection, and their claims, both in the order of the sender's list
+ * @returns the indices of the receiver's keys in the intersection, and their claims, both in the order of the
+ *   sender's list
  */
 export function commonKeys(
 	side: ClaimSide,

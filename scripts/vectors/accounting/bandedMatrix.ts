@@ -8,10 +8,11 @@ import {
 } from "../../../src/privacy/accounting/events.ts";
 
 /**
- * The event of `iterations` steps with noise of `bands` bands, the records dealt into `bands` groups that
- * take turns, each record sampled with `samplingProbability` whenever its group's turn comes. A record's
- * contributions never share a band, so the run costs as much as ceil(iterations / bands) sampled Gaussian steps.
- * @param noiseMultiplier for a strategy matrix whose columns have norm 1 at most
+ * Returns the event for `iterations` steps with noise of `bands` bands. The records are split into `bands`
+ * groups that take turns, and each record is sampled with `samplingProbability` on its group's turn. A
+ * record's contributions never share a band, so the run costs as much as ceil(iterations / bands) sampled
+ * Gaussian steps.
+ * @param noiseMultiplier for a strategy matrix whose columns have norm at most 1
  * @throws AlthingError `privacy.bad_event`
  */
 export function amplifiedBandedEvent(run: {

@@ -11,18 +11,21 @@ import { mechanismRdp } from "../../../src/privacy/accounting/rdp/mechanisms.ts"
 import { integerOrderBound } from "../../../src/privacy/accounting/rdp/poissonSampling.ts";
 import { epsilonFromRdp } from "../../../src/privacy/accounting/rdp.ts";
 
-/** The integer orders of the papers' accountant; sampled bounds exist at integers only. */
+/** The integer orders of the papers' accountant. The bounds for sampling exist only at integer orders. */
 const DISTRIBUTED_ORDERS: readonly number[] = [...Array.from({ length: 127 }, (_, i) => i + 2), 256];
 
-/** A vector of real coordinates, clipped, scaled by 1 / granularity and rounded to integers at random. */
+/** A real vector that is clipped, scaled by 1 / granularity and stochastically rounded to integers. */
 export interface RoundedVector {
-	/** Coordinates, after any padding: an integer >= 1. */
+	/** The number of coordinates after any padding: an integer >= 1. */
 	readonly length: number;
 	/** L2 norm before rounding, real units, > 0. */
 	readonly clippingNorm: number;
 	/** Real units per integer unit, > 0. */
 	readonly granularity: number;
-	/** Rounding is repeated until the norm bound holds, which each time it does with probability 1 - beta at least; in [0, 1), 0: never repeated. */
+	/**
+	 * Rounding is repeated until the norm bound holds, and each attempt succeeds with probability at least 1 -
+	 * beta. In [0, 1), where 0 means that it is never repeated.
+	 */
 	readonly beta: number;
 }
 
@@ -86,9 +89,9 @@ export function distributedDiscreteGaussianEpsilon(
 }
 
 /**
- * Epsilon of Skellam noise on rounded vectors, by RDP (Agarwal, Kairouz, Liu 2021, Thm. 3.5).
- * Skellam noise is closed under sums: only the total counts.
- * @param centralStandardDeviation of all shares together, real units
+ * Returns the epsilon of Skellam noise on rounded vectors, by RDP (Agarwal, Kairouz, Liu 2021, Thm. 3.5).
+ * Skellam noise is closed under addition, so only the total matters.
+ * @param centralStandardDeviation the standard deviation of the sum of all shares, in real units
  */
 export function distributedSkellamEpsilon(
 	vector: RoundedVector,
@@ -135,9 +138,10 @@ export interface DiscreteGaussianEncoding {
 }
 
 /**
- * Finest granularity whose noisy sum, a rotated one of n clients, still fits into the ring:
- * 2^bits = 2 k sqrt(c^2 n^2 / d + (granularity^2 / 4 + sigma^2) n) / granularity, sigma being what the target
- * needs at that granularity (Kairouz, Liu, Steinke 2021, sec. 4.2 and 4.4).
+ * Returns the finest granularity at which the rotated noisy sum of n clients still fits into the ring:
+ * 2^bits = 2 k sqrt(c^2 n^2 / d + (granularity^2 / 4 + sigma^2) n) / granularity,
+ * where sigma is the noise that the target requires at that granularity (Kairouz, Liu, Steinke 2021, sec. 4.2
+ * and 4.4).
  * @throws AlthingError `privacy.unreachable_target` when no granularity fits
  */
 export function discreteGaussianEncoding(target: EncodingTarget): DiscreteGaussianEncoding {

@@ -4,14 +4,17 @@
 
 /** A distribution on the integers that is symmetric around 0. */
 export interface SymmetricLaw {
-	/** P[X = x] = P[X = -x] for x = 0, 1, ..; what is left out is below 1e-20 of the whole. */
+	/** P[X = x] = P[X = -x] for x = 0, 1, ... The omitted tail has less than 1e-20 of the total mass. */
 	readonly pmf: Float64Array;
 	readonly variance: number;
 	/** E[X^4] */
 	readonly fourthMoment: number;
 }
 
-/** N_Z(0, sigma2). @param sigma2 > 0: the parameter, not the variance, which is a little less for small ones */
+/**
+ * Returns the distribution N_Z(0, sigma2).
+ * @param sigma2 the parameter, > 0. For small values, the variance is slightly lower.
+ */
 export function discreteGaussianMoments(sigma2: number): SymmetricLaw {
 	const count = Math.ceil(Math.sqrt(2 * 60 * sigma2)) + 20;
 	return lawOf(Float64Array.from({ length: count }, (_, x) => Math.exp(-(x * x) / (2 * sigma2))));
@@ -23,7 +26,9 @@ export function discreteLaplaceMoments(scale: number): SymmetricLaw {
 	return lawOf(Float64Array.from({ length: count }, (_, x) => Math.exp(-x / scale)));
 }
 
-/** Normalizes weights of x = 0, 1, .., each but the first counting twice; sums the small ones first. */
+/**
+ * Normalizes the weights of x = 0, 1, ..., counting all but the first twice. Small weights are summed first.
+ */
 function lawOf(weights: Float64Array): SymmetricLaw {
 	let total = 0;
 	let second = 0;

@@ -31,9 +31,10 @@ export function inverseCoefficients(coefficients: Float64Array, length: number):
 }
 
 /**
- * Squared norm of the largest change of C x by one record whose every contribution has norm at
- * most 1: all participations as early and as close as allowed, |sum_j C e_(j b)|^2. That pattern is
- * the worst one for coefficients that are nonnegative and do not increase (Kalinin, Lampert 2024, Thm. 2).
+ * Returns the squared norm of the largest change that one record can make to C x, if each of its
+ * contributions has norm at most 1. This is |sum_j C e_(j b)|^2, with all participations as early and as
+ * close together as allowed. That pattern is the worst case for nonnegative, nonincreasing coefficients
+ * (Kalinin, Lampert 2024, Thm. 2).
  * @throws AlthingError `privacy.bad_matrix` for other coefficients, or a pattern out of range
  */
 export function toeplitzSensitivitySquared(coefficients: Float64Array, participation: Participation): number {
@@ -70,9 +71,9 @@ export interface PrefixError {
 }
 
 /**
- * What the decoded prefix sums A C^-1 z carry of unit noise z.
- * @param coefficients of C
- * @param steps number of prefix sums, an integer >= 1
+ * Returns the error that unit noise z causes in the decoded prefix sums A C^-1 z.
+ * @param coefficients the coefficients of C
+ * @param steps the number of prefix sums, an integer >= 1
  */
 export function prefixError(coefficients: Float64Array, steps: number): PrefixError {
 	requireCount("steps", steps);

@@ -6,16 +6,15 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
 import { type PldOptions, pldEpsilon } from "../../../src/privacy/accounting/pld/index.ts";
 
-/** Deltas at which the trade-off curve is bounded by a line each; more lines are a closer bound. */
+/** Each of these deltas gives one line that bounds the trade-off curve. More lines give a tighter bound. */
 const DELTAS = Array.from({ length: 150 }, (_, i) => 10 ** (-9 + (9 * i) / 149)).filter((delta) => delta < 1);
 
 /**
- * For each false positive rate a bound on the true positive rate of any test whether a record was there.
- * (epsilon, delta)-DP allows at most delta + e^epsilon fpr, and by exchange of the hypotheses
- * 1 - e^-epsilon (1 - delta - fpr) (Wasserman, Zhou 2010; Kairouz, Oh, Viswanath 2015); the least over many
- * deltas holds.
+ * For each false positive rate, bounds the true positive rate of any membership test. (epsilon, delta)-DP
+ * allows at most delta + e^epsilon fpr and, with the hypotheses swapped, at most 1 - e^-epsilon (1 - delta -
+ * fpr) (Wasserman, Zhou 2010; Kairouz, Oh, Viswanath 2015). The result is the minimum over many deltas.
  * @param falsePositiveRates each in [0, 1]
- * @throws AlthingError `privacy.bad_rate`, and as `pldEpsilon`
+ * @throws AlthingError `privacy.bad_rate`, and the errors of `pldEpsilon`
  */
 export function tradeoffFromPld(
 	event: PrivacyEvent,

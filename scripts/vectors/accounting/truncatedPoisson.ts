@@ -1,9 +1,11 @@
 /**
- * Poisson sampling into batches of bounded size: larger batches are cut to `largestBatch` records at random.
+ * Poisson sampling with a bounded batch size. Larger batches are truncated at random to `largestBatch`
+ * records.
  *
- * With probability 1 - p the other records alone do not fill the batch, and a step is an ordinary
- * Poisson-sampled one. Otherwise the record, in with probability q', pushes another one out: a step of
- * replaced records (Ganesh et al. 2025, arXiv:2508.15089). Whether the batch is full may be known.
+ * With probability 1 - p, the other records do not fill the batch, and the step is an ordinary
+ * Poisson-sampled step. Otherwise the record is included with probability q' and displaces another one, so
+ * the step is analyzed under replacement (Ganesh et al. 2025, arXiv:2508.15089). The analysis allows it to be
+ * known whether the batch is full.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import {
@@ -26,7 +28,7 @@ export interface TruncatedPoissonSteps {
 }
 
 /**
- * Bounds on epsilon at `delta` of DP-SGD with truncated batches, a record added or removed.
+ * Bounds epsilon at `delta` for DP-SGD with truncated batches, under add/remove adjacency.
  * @throws AlthingError `privacy.bad_event` for numbers out of range
  */
 export function truncatedPoissonEpsilon(run: TruncatedPoissonSteps, delta: number): PldBounds {
@@ -50,7 +52,9 @@ export function truncatedPoissonEpsilon(run: TruncatedPoissonSteps, delta: numbe
 	return composedBounds([{ components, count: steps }], { delta });
 }
 
-/** P(Bin(n, p) >= k): summed from the smallest term up, each from its neighbour. */
+/**
+ * Returns P(Bin(n, p) >= k). Terms are summed from the smallest up, and each is computed from its neighbor.
+ */
 function binomialTail(n: number, p: number, k: number): number {
 	if (k > n) return 0;
 	const logOdds = Math.log(p) - Math.log1p(-p);

@@ -1,9 +1,9 @@
 /**
- * Gaussian noise on a batch of fixed size, drawn uniformly without replacement.
+ * Gaussian noise on a fixed-size batch, drawn uniformly without replacement.
  *
- * Only under replacing one record: under adding or removing one, the batch size over the number
- * of records changes with the data, and no such bound holds. It is also far weaker than Poisson
- * sampling's (Lebeda, Regehr, Kamath, Steinke 2024), which must not be charged for it.
+ * The bound holds only under replace-one adjacency. Adding or removing a record changes the ratio of batch
+ * size to number of records, so no such bound holds there. The bound is also far weaker than that of Poisson
+ * sampling (Lebeda, Regehr, Kamath, Steinke 2024), which must not be used to charge for this mechanism.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Adjacency } from "../../../src/privacy/accounting/adjacency.ts";
@@ -17,9 +17,9 @@ const MAX_CENTRED_ORDER = 256;
 
 /** One release of a sum over a fixed-size batch. */
 export interface FixedBatch {
-	/** Batch size over number of records, in (0, 1]. */
+	/** The batch size divided by the number of records, in (0, 1]. */
 	readonly samplingFraction: number;
-	/** Standard deviation over the L2 change when one record of the batch is replaced, > 0. */
+	/** The standard deviation divided by the L2 change from replacing one record of the batch, > 0. */
 	readonly noiseMultiplier: number;
 }
 
@@ -84,8 +84,9 @@ export function withoutReplacementRdp(
 }
 
 /**
- * log E_Q[(P/Q - 1)^l] for even l, Q = N(0, s^2), P = N(1, s^2): the l-th forward difference of the
- * moments, which cancels to nothing as a sum and is an integral of a nonnegative function.
+ * Returns log E_Q[(P/Q - 1)^l] for even l, Q = N(0, s^2) and P = N(1, s^2). This is the l-th forward
+ * difference of the moments. As a sum it suffers catastrophic cancellation, so it is computed as the integral
+ * of a nonnegative function.
  */
 function centredGaussianMoment(l: number, s: number): number {
 	const step = Math.min(0.25, 2 / Math.sqrt(l));

@@ -64,7 +64,7 @@ export function simulatedKeys(members: number): readonly SigningKey[] {
 
 export interface ContestOptions {
 	readonly members: number;
-	/** f of the electorate, or of each cohort. */
+	/** The corruption bound f of the electorate, or of each cohort. */
 	readonly corruption: number;
 	/** The indices of the corrupt members. Member i leads iterations i, i + n, ... */
 	readonly corrupt?: readonly number[];
@@ -322,7 +322,7 @@ export class Contest {
 			if (dice < 60 && this.#underWay.length > 0) {
 				const at = this.#below(this.#underWay.length);
 				const { from, to, message } = this.#underWay[at] as Envelope;
-				// One in ten is kept, to be delivered again.
+				// One message in ten is kept and delivered again.
 				if (this.#below(10) > 0) this.#underWay.splice(at, 1);
 				if (!to.down && this.#below(10) >= lossInTen)
 					this.act(to, (decision, out) => decision.receive(from, message, out), crashes);

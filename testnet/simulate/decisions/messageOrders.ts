@@ -28,7 +28,7 @@ export interface OrderSetting {
 	readonly members: number;
 	/** The number of corrupt members. They have the lowest indices. */
 	readonly corrupt: number;
-	/** Iterations that have a leader; nothing is proposed after them. */
+	/** The number of iterations that have a leader. Nothing is proposed after them. */
 	readonly iterations: number;
 	/** Whether members may restart, at any time and any number of times. */
 	readonly restarts: boolean;

@@ -36,7 +36,7 @@ export class Endings {
 	 * leader.
 	 */
 	late = 0;
-	/** Runs by the number of iterations that they took. */
+	/** The number of runs, indexed by how many iterations they took. */
 	readonly iterations: number[] = [];
 
 	add(contest: Contest, { decided, iterations }: Calm): void {

@@ -65,7 +65,7 @@ export function factRows(facts: object, nameOf: NameOf, path = ""): [string, str
 	});
 }
 
-/** An actor is a token's name or a peer id. */
+/** Resolves an actor, which is a token's name or a peer id, to a display name. */
 export function named(text: string, nameOf: NameOf): string {
 	return PEER_ID.test(text) ? nameOf(text) : text;
 }

@@ -111,7 +111,7 @@ export function runsOut({ exhaustedAt, exhaustedIn, period: { endsAt } }: End): 
 	return exhaustedIn !== undefined || endsAt === undefined || exhaustedAt < endsAt;
 }
 
-/** Undefined without a forecast. */
+/** Describes when the budget runs out. Returns undefined if there is no forecast. */
 export function endText(end: End, nowMs: number): string | undefined {
 	if (end.exhaustedAt === undefined) return undefined;
 	if (!runsOut(end)) return "renews first";

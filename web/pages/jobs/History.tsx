@@ -39,7 +39,7 @@ export function Charts({
 	);
 }
 
-/** Says which metrics are left out because they are mostly noise. */
+/** Notes which metrics are omitted because they are mostly noise. */
 export function NoiseNotice({ job: { history, finalEvaluation } }: { readonly job: Job }) {
 	const leftOut = history.filter(({ tooNoisy }) => tooNoisy).length;
 	const whose = [

@@ -100,7 +100,7 @@ export function sendLabels(
 		for (let w = 0; w < HASH_WORDS; w++)
 			(hashes[column * HASH_WORDS + w] as number) ^= (ofBits[w] as number) & isOne;
 	}
-	// In constant time: the first column that differs would reveal bits of the difference.
+	// Compare in constant time, because the first differing column would reveal bits of the difference.
 	if (!equalWords<Int32Array>(hashes, claimed)) throw inconsistent();
 	return rowsFromColumns(columns, words, COLUMNS).subarray(0, count * LABEL_WORDS);
 }
