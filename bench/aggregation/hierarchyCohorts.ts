@@ -118,7 +118,7 @@ function sparedSeconds({ asked, costs }: SharedComputations): number {
 	return seconds;
 }
 
-/** Of this thread. */
+/** Returns the heap and buffer memory of this thread. */
 function usedBytes(): number {
 	const { heapUsed, external } = process.memoryUsage();
 	return heapUsed + external;

@@ -226,7 +226,7 @@ async function sumOf(securityBits: 128 | 192): Promise<Readonly<Record<string, C
 	if (sevens !== 14n) throw new Error("The sum is wrong.");
 	for (const one of [first, second, ...keys]) one.free();
 	const sent = [first.publicPart, encrypted[0] as Proven].flatMap(({ content, proof }) => [content, proof]);
-	// Of what both did, one's.
+	// Both organizations were timed, so take one organization's times.
 	const [making = 0, encrypting = 0, , decrypting = 0, , opening = 0] = ownMs;
 	return {
 		"security bits": securityBits,

@@ -6,7 +6,7 @@ import type { WrittenCircuit } from "../../src/techniques/mpc/garbled/programCir
 import { cpuSeconds } from "../bench.ts";
 
 export interface GarbledCost {
-	/** Of the busiest party. */
+	/** The CPU time of the busiest party. */
 	readonly cpuSeconds: number;
 	readonly wallSeconds: number;
 	readonly turns: number;

@@ -15,7 +15,7 @@ const DELTA = 1e-6;
 const ACCOUNT_EPSILON = 100;
 
 export interface FleetSetting {
-	/** Of each job. */
+	/** The number of rounds of each job. */
 	readonly rounds: number;
 	/** The number of jobs that train concurrently at a node. The others are queued. */
 	readonly running: number;

@@ -81,7 +81,7 @@ export const SITE_METHODS: Readonly<Record<string, Method>> = {
 export interface Experiment {
 	readonly set: string;
 	readonly rounds: number;
-	/** Of all sites; public. */
+	/** The total number of training records of all participants, which is public. */
 	readonly trainingRecords: number;
 	/** The size of the largest participant's training set, which is public. */
 	readonly largestSite: number;

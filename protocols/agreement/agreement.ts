@@ -86,7 +86,7 @@ export class JobAgreement {
 	 * Each member's latest reveal. A late member reveals its nonce again for each start that it wants to join.
 	 */
 	readonly #reveals = new Map<PeerId, NonceReveal>();
-	/** By generation. */
+	/** The decided starts, indexed by generation. */
 	readonly #starts: CertifiedStart[] = [];
 	/** The participants of the latest start. */
 	#participants: ReadonlySet<PeerId> = new Set();

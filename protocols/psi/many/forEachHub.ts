@@ -16,7 +16,7 @@ type Collector = EffectCollector<ManyMessage, ManyTask, ManyOutput, PersistedSte
 type AllSteps = Effects<ManyMessage, ManyTask, ManyOutput, PersistedStep>;
 
 export class ForEachHub implements Machine<ManyMessage, ManyTask, ManyTaskResult, ManyOutput, PersistedStep> {
-	/** By the hub's party index. */
+	/** This party's side of each comparison, by the hub's party index. */
 	readonly #sides: ReadonlyMap<number, Side>;
 	readonly #own: Side | undefined;
 	/** The parties that each session is waiting for. */
