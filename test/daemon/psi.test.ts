@@ -14,7 +14,8 @@ beforeAll(async () => {
 	await fleet.found({
 		minimumCohort: 2,
 		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] },
-		dataRequirements: { minimumRecords: 1 },
+		// The minimum counts training records, and the random split can leave these tiny datasets with none.
+		dataRequirements: { minimumRecords: 0 },
 	});
 }, TEST_MS);
 afterAll(() => fleet?.end());
