@@ -8,13 +8,13 @@ export interface EntryFilter<Type extends EntryType = EntryType> {
 	/** Index after the last; default the log's size when reading begins. */
 	readonly to?: number | undefined;
 	readonly types?: readonly Type[] | undefined;
-	/** A job's id, or its beginning. */
+	/** A job id or a prefix of one. */
 	readonly job?: string | undefined;
 	readonly dataset?: string | undefined;
 	readonly actor?: string | undefined;
-	/** Wall clock, from this time on. */
+	/** Inclusive start of the range, in wall-clock time. */
 	readonly sinceMs?: number | undefined;
-	/** Wall clock, before this time. */
+	/** Exclusive end of the range, in wall-clock time. */
 	readonly untilMs?: number | undefined;
 }
 

@@ -36,7 +36,7 @@ export function numberTicks(values: Interval, steps = 6): Tick[] {
 	return multiples(values, step).map((value) => ({ value, label: numberText(value, 12) }));
 }
 
-/** For {@link squareRootScale}: closer together at the low end. */
+/** Returns ticks for {@link squareRootScale}, which are denser at the low end. */
 export function squareRootTicks([least, largest]: Interval): Tick[] {
 	const ticks = [25, 4, 1].flatMap((part) => numberTicks([least, least + (largest - least) / part], 2));
 	return [...new Map(ticks.map((tick) => [tick.value, tick])).values()].sort((a, b) => a.value - b.value);

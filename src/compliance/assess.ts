@@ -20,14 +20,20 @@ import { type Examined, verdictOf } from "./checks/check.ts";
 import { Evidence } from "./evidence/evidence.ts";
 import { subjectsOf } from "./evidence/subjects.ts";
 
-/** @param entries in order, from index 0: what was declared or configured before a period counts in it */
+/**
+ * @param entries in order, from index 0, because earlier declarations and configuration still apply within a
+ *   period
+ */
 export function assess(entries: Iterable<Entry>, request: AssessmentRequest): Assessment {
 	const evidence = new Evidence(request.scope);
 	for (const entry of entries) evidence.add(entry);
 	return assessEvidence(evidence, request);
 }
 
-/** For entries that come as a stream. @param log gathered for the period of the request's scope */
+/**
+ * Assesses evidence gathered from a stream of entries.
+ * @param log evidence for the period in the request's scope
+ */
 export function assessEvidence(log: Evidence, request: AssessmentRequest): Assessment {
 	const { laws, scope } = request;
 	const integrity: LogIntegrity =

@@ -6,7 +6,7 @@
 
 import type { ControlState, Law } from "../audit/declarations/laws.ts";
 
-/** A state as people read it. */
+/** Returns the display text of a state. */
 export function stateText(state: ControlState): string {
 	return state.replaceAll("_", " ");
 }
@@ -21,9 +21,9 @@ export interface Scope {
 	readonly account?: string | undefined;
 	/** A federation's id. */
 	readonly federation?: string | undefined;
-	/** The period begins with this moment. */
+	/** Inclusive start of the period. */
 	readonly from?: string | undefined;
-	/** The period ends before this moment. */
+	/** Exclusive end of the period. */
 	readonly to?: string | undefined;
 }
 
@@ -48,7 +48,7 @@ export interface CheckResult {
 	readonly id: string;
 	/** The kind of evidence that it reads, e.g. `log.budget`. */
 	readonly evidence: string;
-	/** OSCAL's word: configuration and entries are examined, measurements are tests. */
+	/** The OSCAL method: `EXAMINE` for configuration and entries, `TEST` for measurements. */
 	readonly method: "EXAMINE" | "TEST";
 	/** Exactly what is tested. */
 	readonly text: string;
@@ -59,7 +59,7 @@ export interface CheckResult {
 	readonly entries: readonly EntryRange[];
 }
 
-/** A person's statement, as the log has it. */
+/** A person's attestation, as recorded in the log. */
 export interface FiledAttestation {
 	/** Index of its entry. */
 	readonly entry: number;
@@ -79,7 +79,7 @@ export interface AttestationResult {
 	/** The role in the organization that must give the attestation. */
 	readonly role: string;
 	readonly standing: "valid" | "missing" | "expired" | "withdrawn";
-	/** The latest, unless it is missing. */
+	/** The latest attestation, if there is one. */
 	readonly filed?: FiledAttestation | undefined;
 }
 
@@ -88,9 +88,9 @@ export interface ControlResult {
 	readonly law: Law;
 	readonly title: string;
 	readonly references: readonly { readonly instrument: string; readonly provision: string }[];
-	/** The law's demand in our words. */
+	/** A paraphrase of the legal requirement. */
 	readonly requirement: string;
-	/** Absent where it always applies. */
+	/** Absent if the control always applies. */
 	readonly appliesWhen?: string | undefined;
 	readonly notes?: string | undefined;
 	readonly state: ControlState;
@@ -107,7 +107,7 @@ export interface LawResult {
 	/** The law's full name. */
 	readonly title: string;
 	readonly catalogVersion: string;
-	/** Which text of the law the catalog follows, and what of it was not checked. */
+	/** The version of the law that the catalog follows, and the parts that were not checked. */
 	readonly lawStatus: string;
 	readonly counts: Readonly<Record<ControlState, number>>;
 	readonly controls: readonly ControlResult[];

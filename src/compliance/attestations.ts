@@ -10,7 +10,10 @@ import type { Evidence } from "./evidence/evidence.ts";
 
 type Filed = FactsOf<"attestation.filed">;
 
-/** @param id in either case @throws AlthingError `compliance.attestation_not_found` */
+/**
+ * @param id case-insensitive
+ * @throws AlthingError `compliance.attestation_not_found`
+ */
 export function attestationNamed(id: string): Attestation {
 	const found = CONTROLS.flatMap(({ attestations }) => attestations).find(
 		(attestation) => attestation.id.toUpperCase() === id.toUpperCase(),

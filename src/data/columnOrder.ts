@@ -6,7 +6,10 @@ import { keyColumnsOf } from "./features/keyColumns.ts";
 import { normalText } from "./features/text.ts";
 import type { DatasetSchema } from "./schema.ts";
 
-/** The name of a column of a headerless file, as in R. @param place from 0 */
+/**
+ * Returns the name of a column in a headerless file, following R's convention.
+ * @param place zero-based index
+ */
 export function positionalName(place: number): string {
 	return `V${place + 1}`;
 }

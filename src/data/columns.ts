@@ -45,20 +45,21 @@ export interface SourceTexts {
 	 * once.
 	 */
 	readonly hasTypedFractions?: ((place: number) => Promise<boolean>) | undefined;
-	/** All columns, in the order of the source. Typed numbers and dates have one notation. */
+	/** All columns, in source order. Typed numbers and dates use a single notation. */
 	readonly columns: readonly {
 		readonly name: string;
 		readonly holds: "texts" | "numbers" | "dates";
-		/** Row names of R or pandas, which are no part of a record. */
+		/** Whether the column holds R or pandas row names, which are not part of a record. */
 		readonly isRowNames?: boolean | undefined;
-		/** For the operator, if the column is read. */
+		/** A warning to show the operator if the column is read. */
 		readonly warning?: string | undefined;
 	}[];
-	/** For the operator, about how the source's structure was read. */
+	/** Warnings for the operator about how the source's structure was interpreted. */
 	readonly warnings?: readonly string[] | undefined;
 	/**
-	 * One pass. A chunk has the cells of each column asked for; a missing value is the empty text.
-	 * @param withStandIns places of columns whose numbers may be replaced as in formats/standIns.ts
+	 * Reads one pass. Each chunk holds the cells of the requested columns, with an empty string for a missing
+	 * value.
+	 * @param withStandIns indices of the columns whose numbers may be replaced as in formats/standIns.ts
 	 */
 	chunks(
 		places: readonly number[],
@@ -73,7 +74,7 @@ export interface RecordSource {
 	readonly name: string;
 	/** The feature columns in schema order, or in source order if the schema matches them by position. */
 	readonly columns: readonly string[];
-	/** All columns by name, in the order of a chunk's `raw`, where these are handed out. */
+	/** The names of all columns, in the order of a chunk's `raw`, if the source provides it. */
 	readonly allColumns?: readonly string[];
 	/** Names of a chunk's `cells`, where they differ from {@link allColumns}. */
 	readonly cellColumns?: readonly string[];
@@ -82,7 +83,8 @@ export interface RecordSource {
 	/** Undefined for images. */
 	readonly texts?: SourceTexts;
 	/**
-	 * Parts that can be read in any order, together all records; undefined where there is one order only.
+	 * Returns parts that together hold all records and can be read in any order, or undefined if the source is
+	 * sequential only.
 	 * @throws AlthingError `data.unreadable`
 	 */
 	parts?(): Promise<readonly SourcePart[] | undefined>;

@@ -13,7 +13,10 @@ export class RecordTally {
 	}
 }
 
-/** Finds the lines of a text file on which records start, given in ascending order; undefined for a source without lines. */
+/**
+ * Finds the starting line of each record, given in ascending order. Returns undefined for a source without
+ * lines.
+ */
 export type LineFinder = (records: readonly number[]) => Promise<readonly number[] | undefined>;
 
 type Tallied = Pick<RecordTally, "count" | "first">;

@@ -15,7 +15,8 @@ export function decodedText(bytes: Buffer): string {
 export function encodingOf(start: Buffer): Encoding {
 	if (start[0] === 0xff && start[1] === 0xfe) return "utf-16le";
 	if (start[0] === 0xfe && start[1] === 0xff) return "utf-16be";
-	// Without a mark: separators, digits and line ends have a zero byte each, all on the same side.
+	// Without a byte order mark: separators, digits and line breaks each have one zero byte, always on the same
+	// side.
 	const zeros = [0, 0];
 	for (let i = start.indexOf(0); i >= 0; i = start.indexOf(0, i + 1)) zeros[i % 2]!++;
 	const [even = 0, odd = 0] = zeros;

@@ -22,7 +22,7 @@ export interface Forecast extends Estimated {
 	readonly simulatedRecords: number;
 }
 
-/** Whether there is time for more than the fewest trials. */
+/** Returns whether there is time for more than the minimum number of trials. */
 type HasTime = () => boolean;
 
 const FEWEST_TRIALS = 3;

@@ -30,7 +30,7 @@ export interface SizedJob {
 
 export interface ReleasePrecision {
 	readonly heldOutRecords: number;
-	/** Standard deviation of the noise in the sum of scores, and in their number, over that number. */
+	/** The standard deviation of the noise in the score sum and in the record count, divided by that count. */
 	readonly relativeNoise: number;
 	/** For a regression, the error that scores 0, in the label's unit. */
 	readonly largestError?: number | undefined;

@@ -51,7 +51,7 @@ export function paretoPlot(conditions: Conditions, pareto: Pareto): string {
 	]);
 }
 
-/** @param curves of `conditions.jobs`, at most as many as there are colours */
+/** @param curves one per entry of `conditions.jobs`, at most as many as there are colors */
 export function benchmarkPlot(conditions: Conditions, curves: readonly Curve[]): string {
 	const references = curves.map(({ withoutPrivacy }) => withoutPrivacy);
 	const frame = frameFor(
@@ -79,7 +79,7 @@ function subtitleOf(conditions: Conditions, { score }: Estimate): string {
 	return `Trained on ${sourceText(conditions)}. Means of ${score.seeds} fresh seeds, with 95 % bands.`;
 }
 
-/** Has room for the bands of `main`, and for the means of `others`. */
+/** Returns a frame that fits the bands of `main` and the means of `others`. */
 function frameFor({ score }: Conditions, main: readonly Estimate[], others: readonly Estimate[]): Frame {
 	const epsilons = [...new Set(main.map(({ setting }) => setting.epsilon!))].sort((a, b) => a - b);
 	const scores = scoreRange([...main.flatMap(bandOf), ...others.map((other) => other.score.mean)]);
@@ -103,7 +103,7 @@ function frameFor({ score }: Conditions, main: readonly Estimate[], others: read
 	return { x, y, axes };
 }
 
-/** The interval of a few seeds can reach beyond what a score can be. */
+/** Clamps the interval, which can exceed the range of the score when there are few seeds. */
 function bandOf({ score: { mean, interval = [mean, mean] } }: Estimate): [low: number, high: number] {
 	return [Math.max(mean < 0 ? -1 : 0, interval[0]), Math.min(1, interval[1])];
 }

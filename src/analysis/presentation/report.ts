@@ -12,7 +12,7 @@ export interface Conditions {
 	readonly trainingRecords: number;
 	readonly intendedRecords: number | undefined;
 	readonly score: Score;
-	/** The column of `groupGap`. */
+	/** The column that defines the groups of `groupGap`. */
 	readonly group: string | undefined;
 	readonly jobs: readonly {
 		readonly name: string;
@@ -35,7 +35,7 @@ export interface Table {
 export interface Report {
 	readonly title: string;
 	readonly conditions: Conditions;
-	/** A sentence each, the most important first. */
+	/** One sentence per finding, the most important first. */
 	readonly findings: readonly string[];
 	readonly svg?: string;
 	readonly tables: readonly Table[];

@@ -53,7 +53,7 @@ export function paretoReport(conditions: Conditions, pareto: Pareto): Report {
 	};
 }
 
-/** @param curves of `conditions.jobs` */
+/** @param curves one per entry of `conditions.jobs` */
 export function benchmarkReport(conditions: Conditions, curves: readonly Curve[]): Report {
 	const entries = curves.flatMap(({ best, withoutPrivacy }, i) =>
 		[...best, withoutPrivacy].map((one) => [conditions.jobs[i]!.name, one] as const),

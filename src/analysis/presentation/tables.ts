@@ -24,7 +24,7 @@ export function settingsTable({ header, entries }: Listing, score: Score): Table
 	};
 }
 
-/** Without the columns, rows and tables that would be empty. */
+/** Builds the tables of measures, omitting empty columns, rows and tables. */
 export function measureTables({ header, entries }: Listing): Table[] {
 	const tableOf = (title: string, all: readonly Measure[]): Table => {
 		const shown = all.filter((measure) => entries.some(([, { measures }]) => measure in measures));

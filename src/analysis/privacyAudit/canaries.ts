@@ -26,7 +26,7 @@ interface ExampleCanary {
 	readonly label: number;
 }
 
-/** One gradient canary each on `count` parameters, spread over all of them. */
+/** Returns one gradient canary for each of `count` parameters, spread across the whole model. */
 export function gradientCanaries(parameterCount: number, count: number): Canary[] {
 	const used = Math.min(count, parameterCount);
 	return Array.from({ length: used }, (_, i) => ({

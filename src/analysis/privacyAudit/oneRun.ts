@@ -15,7 +15,7 @@ export interface Guesses {
 	readonly canaries: number;
 	/** r: how many of them were guessed, at most m. */
 	readonly guesses: number;
-	/** v: guesses that were right. */
+	/** v: the number of correct guesses. */
 	readonly correct: number;
 }
 

@@ -9,8 +9,8 @@ import { requireSignificance } from "./clopperPearson.ts";
 import { type Guesses, largestRefuted, requireGuesses } from "./oneRun.ts";
 
 /**
- * A symmetric trade-off curve, as its inverse: the smallest false-positive rate with which a
- * test of membership can have this true-positive rate. Increasing, at most its argument.
+ * The inverse of a symmetric trade-off curve: the smallest false-positive rate at which a membership test can
+ * reach a given true-positive rate. It is increasing and never exceeds its argument.
  */
 export type MinFalsePositiveRate = (truePositiveRate: number) => number;
 
@@ -34,7 +34,7 @@ export function refutesTradeoff(
 	let wrong = (significance * (total - correct)) / canaries;
 	for (let i = correct - 1; i >= 0; i--) {
 		const atLeast = Math.max(wrong, leastFalsePositiveRate(right));
-		// Nothing moves any more: the remaining steps would repeat this one.
+		// This is a fixed point: the remaining steps would change nothing.
 		if (atLeast === wrong) break;
 		right = Math.min(1, right + (i / (total - i)) * (atLeast - wrong));
 		wrong = atLeast;

@@ -12,7 +12,7 @@ import { type Guesses, oneRunEpsilonLower } from "./oneRun.ts";
 import { type MinFalsePositiveRate, refutesTradeoff } from "./oneRunTradeoff.ts";
 
 export interface CanaryScores {
-	/** Whether each canary was in, by a fair coin of its own. */
+	/** Whether each canary was included, decided by an independent fair coin. */
 	readonly included: readonly boolean[];
 	/** Attack scores. A higher score means that the canary was more likely included. */
 	readonly scores: Float64Array;
@@ -36,7 +36,7 @@ interface OneRunBound extends Guesses {
 interface IndependentBound {
 	/** The bound from one pair of rates, with no assumption about the curve. */
 	readonly epsilonLower: number;
-	/** If the mechanism is a Gaussian one: its epsilon is at least this. */
+	/** A lower bound on epsilon, assuming that the mechanism is Gaussian. */
 	readonly gaussianEpsilonLower: number;
 	readonly refutesClaim: boolean;
 	/** The rates at the threshold that gave `gaussianEpsilonLower`, with confidence bounds. */
@@ -77,7 +77,10 @@ export function auditScores(canaries: CanaryScores, claim: ScoreClaim, significa
 	};
 }
 
-/** The surest guesses: scores furthest from their median, upper ones guessed in, lower ones out. */
+/**
+ * Makes the most confident guesses, for the scores furthest from the median: high scores are guessed as
+ * included, low scores as excluded.
+ */
 function oneRunBound(
 	{ included, scores }: CanaryScores,
 	claim: ScoreClaim,
@@ -97,7 +100,7 @@ function oneRunBound(
 		const guesses = { canaries, guesses: 2 * side, correct };
 		const epsilonLower = oneRunEpsilonLower(guesses, claim.delta, each);
 		const refutesClaim = refutesTradeoff(guesses, claim.curve, each);
-		// Where nothing is proven yet, more guesses say more.
+		// While no bound is proven, more guesses are more informative.
 		const shown = epsilonLower >= best.epsilonLower ? guesses : best;
 		best = {
 			...{ canaries, guesses: shown.guesses, correct: shown.correct },
@@ -116,7 +119,8 @@ function oneRunBound(
 function independentBound(canaries: CanaryScores, claim: ScoreClaim, significance: number): IndependentBound {
 	const { included, scores, thresholds = [] } = canaries;
 	const all = [...scores.keys()];
-	// Canaries' order says nothing of their coins, so even ones may choose and odd ones measure.
+	// The order of the canaries is independent of their inclusion, so even indices can choose a test and odd
+	// ones evaluate it.
 	const [choosing, measuring] = [all.filter((i) => i % 2 === 0), all.filter((i) => i % 2 === 1)];
 	const tests = [
 		...thresholds.map((threshold) => ({ threshold, measuring: all })),

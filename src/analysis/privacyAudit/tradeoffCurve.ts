@@ -9,7 +9,7 @@ import type { MinFalsePositiveRate } from "./oneRunTradeoff.ts";
 
 /** The number of (epsilon, delta) pairs in the curve. More pairs tighten it, and any number is sound. */
 const CLAIMS = 33;
-/** Claims reach up to the epsilon at this delta: beyond it lie rates no audit can measure. */
+/** Claims extend to the epsilon at this delta. Beyond it, the rates are too small for an audit to measure. */
 const MIN_DELTA = 1e-7;
 
 /** One (epsilon, delta) that a mechanism satisfies. */

@@ -50,7 +50,7 @@ export interface TrainingRun {
 export interface AuditClaim {
 	/** The privacy event charged for all rounds together. */
 	readonly event: PrivacyEvent;
-	/** At which delta epsilon is stated. */
+	/** The delta at which epsilon is stated. */
 	readonly delta: number;
 }
 
@@ -132,7 +132,7 @@ function verdict(
 	};
 }
 
-/** Trains, and scores every canary by the attacker's belief that it was in. */
+/** Trains the model and scores each canary by the attacker's belief that it was included. */
 async function playCanaries(run: TrainingRun): Promise<CanaryScores> {
 	const { spec, plan, canaries, attacker = "sums" } = run;
 	const clipping = clippingOf(spec);

@@ -10,7 +10,7 @@ export interface Deal {
 	readonly test: Int32Array;
 }
 
-/** Beyond it an accuracy's standard error is below half a point. */
+/** With more test records than this, the standard error of an accuracy is below half a percentage point. */
 const MAX_TEST_RECORDS = 10_000;
 const MIN_RECORDS_PER_PARTICIPANT = 4;
 

@@ -19,7 +19,7 @@ const DEVIATIONS = 2;
 const MISSING_RATE = 0.1;
 /** The limit on inputs and class scores together, 256 MiB. */
 const MAX_VALUES = 2 ** 26;
-/** Enough to find the labels' noise to a point of accuracy. */
+/** Enough rows to calibrate the label noise to one percentage point of accuracy. */
 const CALIBRATION_ROWS = 4000;
 
 /**
@@ -108,7 +108,10 @@ function drawScores(
 	return scores.map((score) => (score - mean) / Math.sqrt(variance || 1));
 }
 
-/** The class of the largest score, after as much noise as leaves a share `ceiling` of the records their class. */
+/**
+ * Assigns each record the class with the largest noisy score. The noise is calibrated so that a fraction
+ * `ceiling` of the records keep their class.
+ */
 function drawClasses(scores: readonly Float32Array[], ceiling: number, random: () => number): Float32Array {
 	const noise = scores.map(({ length }) => normals(length, random));
 	const classesAt = (noiseShare: number, length: number) =>
@@ -130,7 +133,7 @@ function within([least, largest]: Bounds, deviate: number): number {
 	return least + (largest - least) * Math.min(1, Math.max(0, 0.5 + deviate / (2 * DEVIATIONS)));
 }
 
-/** Box and Muller's transform. */
+/** The Box-Muller transform. */
 function normal(random: () => number): number {
 	return Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
 }

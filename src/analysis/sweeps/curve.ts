@@ -36,7 +36,10 @@ export async function curveOf(sweep: Sweep, effort: Effort): Promise<Curve> {
 	};
 }
 
-/** Settings compete with those of their epsilon; where it follows from the noise, with those of its octave. */
+/**
+ * Groups the settings that compete with each other: by epsilon, or by octave of epsilon if it is derived from
+ * the noise.
+ */
 function fieldsOf({ job, space }: Sweep, candidates: readonly Setting[]): Setting[][] {
 	const settings = levelsOf(space).flatMap((level) => candidates.map((one) => ({ ...one, ...level })));
 	const fields = Map.groupBy(

@@ -9,7 +9,7 @@ export type Point = readonly [epsilon: number, score: number];
 export interface Pareto extends Curve {
 	/** The epsilons of the winners that no smaller epsilon matches. */
 	readonly frontier: readonly number[];
-	/** `support`: the share of bootstrap resamples of the seeds that have the knee there too. */
+	/** `support` is the fraction of bootstrap resamples of the seeds that put the knee at the same epsilon. */
 	readonly knee: { readonly epsilon: number; readonly support: number } | undefined;
 	/** The job's own hyperparameters at the same epsilons, on the same fresh seeds. */
 	readonly asWritten: readonly Estimate[];

@@ -88,7 +88,7 @@ export function leastSquares(
 	return { coefficients, residuals };
 }
 
-/** On n values, there are polynomials of degrees below n alone. */
+/** A factor with n values only supports polynomials of degree below n. */
 function degreesUpTo(total: number, [own, ...others]: readonly number[]): number[][] {
 	if (own === undefined) return [[]];
 	return [...Array(Math.min(total + 1, own)).keys()].flatMap((degree) =>

@@ -23,7 +23,7 @@ export interface Sensitivity {
 	/** The mean and standard deviation of the score over all trials. */
 	readonly mean: number;
 	readonly standardDeviation: number;
-	/** The largest total first. */
+	/** Sorted by total index, descending. */
 	readonly parameters: readonly Influence[];
 	/** The share due to the random split, sampling, noise and fitting error. */
 	readonly unexplained: Share;

@@ -13,7 +13,10 @@ export const HYPERPARAMETERS = ["clippingNorm", "samplingRate", "rounds", "learn
 export const PARAMETERS = ["epsilon", "noiseMultiplier", ...HYPERPARAMETERS] as const;
 export type Parameter = (typeof PARAMETERS)[number];
 
-/** Has an epsilon, or a noise multiplier from which it follows. With neither, it trains without privacy. */
+/**
+ * A setting has an epsilon, or a noise multiplier from which epsilon is derived. With neither, training is
+ * not differentially private.
+ */
 export type Setting = { readonly [P in Parameter]?: number | undefined };
 
 /** @throws AlthingError `analysis.unsupported` for a job without privacy */
@@ -27,7 +30,10 @@ export function privacyOf({
 	);
 }
 
-/** The hyperparameters as the job's file has them; no sampling rate where its records are not sampled. */
+/**
+ * Returns the hyperparameters in the job file. The sampling rate is absent if the job does not sample
+ * records.
+ */
 export function writtenSetting(job: SimulatedJob): Setting {
 	const { clippingNorm, samplingRate } = privacyOf(job);
 	const learningRate = trainsTrees(job)

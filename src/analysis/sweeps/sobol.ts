@@ -15,7 +15,7 @@ export interface Share {
 export interface SobolIndices {
 	/** Each factor's first-order index, and its total index, which includes interactions. */
 	readonly factors: readonly { readonly firstOrder: Share; readonly total: Share }[];
-	/** The noise, and whatever the polynomials miss. */
+	/** The share of the variance due to noise and to effects that the polynomials miss. */
 	readonly unexplained: Share;
 }
 
@@ -62,7 +62,7 @@ export function sobolIndices(
 }
 
 /**
- * Each term absorbs one point's worth of noise, which is given back to what is unexplained.
+ * Each term absorbs one point's worth of noise, which is moved back to the unexplained variance.
  * @param samplings 2 for a resample, whose terms have absorbed noise twice
  */
 function variancesOf(

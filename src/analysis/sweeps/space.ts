@@ -11,7 +11,9 @@ import {
 	writtenSetting,
 } from "./setting.ts";
 
-/** Ascending values, or all between two ends, evenly on a logarithmic scale. All are positive. */
+/**
+ * A list of ascending values, or a range sampled uniformly on a logarithmic scale. All values are positive.
+ */
 export type Domain = readonly number[] | { readonly from: number; readonly to: number };
 export type Space = { readonly [P in Parameter]?: Domain };
 
@@ -59,7 +61,7 @@ export function parametersOf(of: Space | Setting): Parameter[] {
 	return PARAMETERS.filter((parameter) => of[parameter] !== undefined);
 }
 
-/** Those with more than one value. */
+/** Returns the parameters that have more than one value. */
 export function variedParameters(space: Space): Parameter[] {
 	return parametersOf(space).filter((parameter) => new Set(namedValues(space[parameter]!)).size > 1);
 }
@@ -79,7 +81,7 @@ export function valueAt(parameter: Parameter, domain: Domain, place: number): nu
 		: Math.min(to, Math.max(from, Number(value.toPrecision(3))));
 }
 
-/** @param point a place from 0 to 1 for each of the {@link variedParameters} */
+/** @param point a coordinate from 0 to 1 for each of the {@link variedParameters} */
 export function settingAt(space: Space, point: readonly number[]): Setting {
 	const varied = variedParameters(space);
 	return Object.fromEntries(
@@ -97,8 +99,9 @@ export function levelsOf(space: Space): Setting[] {
 }
 
 /**
- * Settings of the hyperparameters: the whole grid where all are lists, otherwise `count` that are spread evenly.
- * @param favourite is among them if the space has it
+ * Returns candidate hyperparameter settings: the full grid if every domain is a list, otherwise `count`
+ * evenly spread settings.
+ * @param favourite included if it is in the space
  * @throws AlthingError `analysis.bad_sweep` for a grid that is too large
  */
 export function candidatesOf(space: Space, count: number, favourite: Setting, seed = 0): Setting[] {

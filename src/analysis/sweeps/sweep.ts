@@ -40,7 +40,7 @@ export interface MeasuredTrial {
 	/** Both absent without privacy. */
 	readonly epsilon?: number | undefined;
 	readonly noiseMultiplier?: number | undefined;
-	/** Its measures are then those of guessing. */
+	/** Whether training diverged. If so, the measures are those of guessing. */
 	readonly diverged: boolean;
 	readonly measures: { readonly [M in Measure]?: number | undefined };
 }
@@ -74,7 +74,7 @@ export const FIRST_SEED = { search: 0, check: 1_000_000, fresh: 2_000_000, sensi
 
 /** A setting's performance on seeds that played no part in choosing it. */
 export interface Estimate {
-	/** With both epsilon and the noise multiplier. */
+	/** The setting, with both epsilon and the noise multiplier filled in. */
 	readonly setting: Setting;
 	readonly score: OverSeeds;
 	/** One score per seed. */
@@ -83,7 +83,7 @@ export interface Estimate {
 	readonly divergedTrials: number;
 }
 
-/** R² has no lower end: one wild model would otherwise decide every mean and variance. */
+/** R² is unbounded below. Without this floor, one outlier would dominate every mean and variance. */
 const MIN_SCORE = -1;
 
 export function refusedSetting(refusal: string): AlthingError {
@@ -144,7 +144,7 @@ export function estimateOf(setting: Setting, results: readonly TrialResult[], sc
 	};
 }
 
-/** On fresh seeds. Settings that nodes would refuse are left out. */
+/** Estimates settings on fresh seeds, omitting those that nodes would refuse. */
 export async function freshEstimates(
 	sweep: Sweep,
 	stage: string,

@@ -35,7 +35,7 @@ export interface Tuned {
 
 /** The smallest epsilon that a job file allows. */
 const MIN_EPSILON = 0.01;
-/** The search ends when an epsilon that is enough is within this factor of one that is not. */
+/** The search ends when a sufficient epsilon is within this factor of an insufficient one. */
 const EPSILON_TOLERANCE = 1.15;
 /** The largest step below a sufficient epsilon. The best setting changes too much over a larger one. */
 const MAX_STEP = 3;

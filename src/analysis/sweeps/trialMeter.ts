@@ -36,7 +36,7 @@ export class TrialMeter {
 	readonly #records: Dataset;
 	readonly #references = new Map<string, Judged>();
 
-	/** @param records in codes, with labels in the order of the public classes */
+	/** @param records encoded records, with labels in the order of the public classes */
 	constructor(records: Dataset) {
 		this.#records = records;
 	}
@@ -87,7 +87,7 @@ export class TrialMeter {
 		return { classes, outputs, labels: gather(this.#records, testRows).labels, testRows, diverged: true };
 	}
 
-	/** Between the best and the worst group, in accuracy or in mean absolute error. */
+	/** Returns the gap in accuracy or mean absolute error between the best and the worst group. */
 	#groupGap({ classes, outputs, labels, testRows }: Judged, column: number): number | undefined {
 		const { features, columns } = this.#records;
 		const width = widthOf({ classes });

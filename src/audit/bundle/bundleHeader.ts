@@ -33,7 +33,7 @@ export interface BundleHeader extends EntryRange {
 	readonly sizeBytes: number;
 }
 
-/** @param knownSizes of checkpoints that the auditor holds; those that the log has not reached get no proof */
+/** @param knownSizes sizes of the checkpoints that the auditor holds; sizes beyond the log get no proof */
 export async function writeBundleHeader(
 	tree: StoredTree,
 	{ size, note }: SignedCheckpoint,
@@ -48,7 +48,10 @@ export async function writeBundleHeader(
 	return `${lines.join("\n")}\n\n${note}\n`;
 }
 
-/** @param start of a bundle, entries and all @throws AlthingError `audit.malformed` */
+/**
+ * @param start the beginning of a bundle, which may include entries
+ * @throws AlthingError `audit.malformed`
+ */
 export function parseBundleHeader(start: Buffer): BundleHeader {
 	const [proofs = "", text, signatures, entries] = start.toString("latin1").split("\n\n", 4);
 	const [first, range = "", frontier = "", ...rest] = proofs.split("\n");

@@ -11,9 +11,9 @@ export interface Trust {
 	readonly policy: Policy;
 	/** Checkpoints, as notes, that the log signed before the export: from a witness, or from the last audit. */
 	readonly known?: readonly string[] | undefined;
-	/** Older cosignatures do not count. Seconds since 1970. */
+	/** Cosignatures older than this time, in seconds since 1970, are ignored. */
 	readonly cosignedSinceSeconds?: number | undefined;
-	/** A bundle need not hold all entries of its checkpoint. */
+	/** Whether a bundle may omit some entries of its checkpoint. */
 	readonly partial?: boolean | undefined;
 }
 

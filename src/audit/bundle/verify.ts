@@ -13,7 +13,7 @@ import { type BundleHeader, type EntryRange, parseBundleHeader } from "./bundleH
 import { PROOF_FIRST_LINE, parseEntryProof } from "./entryProof.ts";
 import { type OpenedCheckpoint, openCheckpoint, openKnown, requireQuorum, type Trust } from "./trust.ts";
 
-/** Longest header of a bundle, longest proof and longest line: room for the largest entry, in base64. */
+/** The maximum size of a bundle header, proof or line. It fits the largest entry in base64. */
 const MAX_PART_BYTES = 2 ** 21;
 const NEWLINE = 0x0a;
 
@@ -25,7 +25,7 @@ export interface Verified extends EntryRange {
 	readonly root: string;
 	/** How many of the policy's witnesses cosigned. */
 	readonly witnesses: number;
-	/** To keep, as a known checkpoint for the next audit. */
+	/** The checkpoint to keep for the next audit. */
 	readonly checkpoint: string;
 	/** The entry that a proof covers. */
 	readonly entry?: string;

@@ -20,7 +20,10 @@ export const accessEntries = {
 		.describe("A call with a valid token was forbidden or failed."),
 	"auth.failed": z
 		.object({
-			/** `missing`, `unknown`, `expired` or `revoked` of a token; `link`, `session` or `listener` of the dashboard; else an error code. */
+			/**
+			 * For a token: `missing`, `unknown`, `expired` or `revoked`. For the dashboard: `link`, `session` or
+			 * `listener`. Otherwise an error code.
+			 */
 			reason: label,
 			calls,
 		})

@@ -28,7 +28,7 @@ export const checkpointEntries = {
 			size: count,
 			checkpoints: count,
 			holds: z.boolean(),
-			/** Code of what was found, where it does not hold. */
+			/** The error code, if verification failed. */
 			flaw: label.optional(),
 		})
 		.describe("All entries were rehashed and compared with every checkpoint."),

@@ -12,7 +12,9 @@ export const controlEntries = {
 	"attestation.filed": z
 		.object({
 			attestation: label,
-			/** As it was attested: a catalog that words it otherwise asks anew. */
+			/**
+			 * The attested wording. If the catalog words the statement differently, a new attestation is required.
+			 */
 			statement: z.string(),
 			role: label,
 			expiresAt: time,
@@ -39,7 +41,7 @@ export const controlEntries = {
 	"observed.storage": z
 		.object({
 			argon2id: z.object({ memoryKiB: count, passes: count }),
-			/** Names in the data directory; `.` is itself. */
+			/** Names within the data directory; `.` is the directory itself. */
 			openToOthers: z.array(label),
 			inClear: z.array(label),
 		})
@@ -64,7 +66,7 @@ export const controlEntries = {
 		.describe("Whole minutes between this clock and the median of the other members' clocks."),
 	"observed.dataset": z
 		.object({
-			/** Size and time of its file; absent where it is no local file. */
+			/** Whether the file's size and time are unchanged. Absent if the source is not a local file. */
 			unchanged: z.boolean().optional(),
 			/** Columns described as dates, or as ages with a bound above 90; absent where columns have no names. */
 			datesAndHighAges: z.array(label).optional(),

@@ -4,7 +4,7 @@ import { count, label } from "./facts.ts";
 
 /** The public size: the declared capacity, or the number rounded up. */
 const recordsAtMost = count;
-/** Names of the described columns, which alone are used. */
+/** The names of the schema's columns. No other columns are used. */
 const columns = z.array(label);
 /** The number of further columns, which are positional or too numerous to name. */
 const furtherColumns = count.optional();
@@ -15,11 +15,11 @@ export const dataEntries = {
 			columns,
 			furtherColumns,
 			recordsAtMost,
-			/** Whose budget it spends. */
+			/** The budget account that the dataset is charged to. */
 			account: label,
 			/** Declared as de-identified by HIPAA's safe harbor. */
 			safeHarbor: z.boolean(),
-			/** It was there before the log began, since this time. */
+			/** The registration time, if the dataset predates the log. */
 			since: label.optional(),
 		})
 		.describe("A dataset was registered."),

@@ -11,5 +11,5 @@ export const label = z.string().overwrite((text) => text.slice(0, MAX_LABEL_CHAR
 export const count = z.int().min(0);
 /** SHA-256, hex. */
 export const digest = z.string().regex(/^[0-9a-f]{64}$/);
-/** Plain JSON whose shape another part owns. */
+/** Plain JSON whose shape is defined by another module. */
 export const settings = z.record(z.string(), z.unknown());

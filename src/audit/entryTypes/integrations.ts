@@ -11,7 +11,7 @@ export const integrationEntries = {
 			destination: label,
 			/** The kind of content, in the integration's terms: `metrics`, `model`, `alert`. */
 			content: label,
-			/** Which one: a run, a file, a notification. */
+			/** Identifies the run, file or notification. */
 			reference: label.optional(),
 			sizeBytes: count,
 			sha256: digest,

@@ -18,20 +18,20 @@ export const jobEntries = {
 			technique: label,
 			specificationHash: digest,
 			submitter: organization,
-			/** Absent for a job of this organization alone. */
+			/** Absent for a single-organization job. */
 			federationId: label.optional(),
 			rounds: count,
 			/** The job's privacy guarantee per record. Absent without differential privacy. */
 			privacy: z.object({ mechanism: label, epsilon: z.number(), delta: z.number() }).optional(),
-			/** The kind of run that carries it out (node/jobs/runs). */
+			/** The kind of run that executes the job (node/jobs/runs). */
 			protocol: label,
-			/** Contributions leave masked, and only their sum is opened. */
+			/** Whether contributions are masked, so that only their sum is revealed. */
 			secureAggregation: z.boolean(),
 			/** Inputs leave only masked, secret-shared, encrypted or blinded. Absent in entries of earlier releases. */
 			hidesInputs: z.boolean().optional(),
 			/** As the job's technique states them. Absent in entries of earlier releases. */
 			safeguards: z.array(z.enum(SAFEGUARDS)).optional(),
-			/** It matches records with those of others by their keys. */
+			/** Whether the job matches records with those of other organizations by key. */
 			comparesKeys: z.boolean().optional(),
 			/** The statement that the approver saw. Absent in entries of earlier releases. */
 			disclosure: statedDisclosureSchema.optional(),
@@ -66,7 +66,7 @@ export const jobEntries = {
 			round: count.optional(),
 			/** Organizations whose contributions are in it. */
 			contributors: count,
-			/** Whether this one is among them. */
+			/** Whether this organization is among the contributors. */
 			contributed: z.boolean(),
 			mechanism: label,
 			/** The charges that paid for the release on this node. */

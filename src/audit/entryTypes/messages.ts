@@ -5,9 +5,9 @@ import { count, digest, label } from "./facts.ts";
 const traffic = z.object({
 	peer: label,
 	messages: count,
-	/** Rounded up to two digits: a size may follow from a number of records. */
+	/** Rounded up to two digits, because an exact size could reveal a record count. */
 	bytesAtMost: count,
-	/** Over the messages' hashes, under a salt that only the two members get. */
+	/** A digest of the message hashes, with a salt that only the two members know. */
 	digest,
 });
 

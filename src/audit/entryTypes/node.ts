@@ -5,7 +5,7 @@ import { count, digest, label, settings } from "./facts.ts";
 export const nodeEntries = {
 	"log.began": z
 		.object({
-			/** Journal records from before there was a log, of which it says nothing; 0 for a new node. */
+			/** The number of journal records that predate the log and are not covered by it; 0 for a new node. */
 			earlierRecords: count,
 		})
 		.describe("The first entry, with the number of journal records that predate the log."),
@@ -14,10 +14,10 @@ export const nodeEntries = {
 			software: label,
 			peer: label,
 			organization: label,
-			/** node.yaml with its defaults filled in; of alert routes neither paths nor mailboxes. */
+			/** node.yaml with defaults filled in. The paths and email addresses of alert routes are omitted. */
 			configuration: settings,
 			configurationHash: digest,
-			/** The run before did not stop in order: its last counted calls and messages may be missing. */
+			/** Whether the previous run ended uncleanly. Its last counts of calls and messages may be missing. */
 			afterCrash: z.boolean(),
 		})
 		.describe("The node started, with this release and configuration."),

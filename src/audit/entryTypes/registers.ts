@@ -7,7 +7,7 @@ import { LAWS, REQUEST_OUTCOMES, RIGHTS } from "../declarations/laws.ts";
 import { statementSchema } from "../declarations/statement.ts";
 import { count, digest, label } from "./facts.ts";
 
-/** Drawn at random by the node, so that it says nothing of the person. */
+/** A random value chosen by the node, so that it reveals nothing about the person. */
 const reference = label;
 const day = z.iso.date();
 

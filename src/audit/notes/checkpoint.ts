@@ -11,7 +11,10 @@ export function formatCheckpoint({ origin, size, root }: Checkpoint): string {
 	return `${origin}\n${size}\n${toBase64(root)}\n`;
 }
 
-/** Extension lines are passed over. @throws AlthingError `audit.malformed` */
+/**
+ * Parses a checkpoint, ignoring extension lines.
+ * @throws AlthingError `audit.malformed`
+ */
 export function parseCheckpoint(text: string): Checkpoint {
 	const lines = text.split("\n").slice(0, -1);
 	const [origin = "", size = "", root = ""] = lines;

@@ -13,7 +13,7 @@ export interface Policy {
 	readonly logs: readonly VerifierKey[];
 	/** The witnesses' keys, by their names in the policy. */
 	readonly witnesses: ReadonlyMap<string, VerifierKey>;
-	/** In the order of their definitions, which name earlier ones only. */
+	/** Groups in order of definition. A group can only refer to earlier definitions. */
 	readonly groups: ReadonlyMap<string, { readonly threshold: number; readonly members: readonly string[] }>;
 	readonly quorum: string;
 }
@@ -71,7 +71,7 @@ class Definitions {
 	readonly groups = new Map<string, { threshold: number; members: string[] }>();
 	quorum: string | undefined;
 	readonly #names = new Set([NO_QUORUM]);
-	/** A witness counts once: it has one name, and that is in one group. */
+	/** Ensures that a witness counts once: it has one name, which belongs to one group. */
 	readonly #ungrouped = new Set<string>();
 	readonly #keys = new Set<string>();
 

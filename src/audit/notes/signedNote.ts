@@ -12,7 +12,7 @@ const SIGNATURE_TYPES = { log: 0x01, witness: 0x04 } as const;
 const KEY_ID_BYTES = 4;
 const TIMESTAMP_BYTES = 8;
 export const COSIGNATURE_BYTES = TIMESTAMP_BYTES + 64;
-/** One for each member of the largest federation. */
+/** One signature per member of the largest supported federation. */
 const MAX_SIGNATURES = 1024;
 /** The end of the year 9999. */
 const LATEST_SECONDS = 253_402_300_799;
@@ -39,7 +39,10 @@ export interface Note {
 	readonly signatures: readonly NoteSignature[];
 }
 
-/** @throws AlthingError `crypto.bad_key` for a wrong length, and for a key of small order, with which anybody can sign */
+/**
+ * @throws AlthingError `crypto.bad_key` for a wrong length, or for a small-order key, whose signatures can be
+ *   forged
+ */
 export function verifierKey(role: VerifierKey["role"], name: string, publicKey: Uint8Array): VerifierKey {
 	peerIdFromPublicKey(publicKey);
 	const hash = sha256(Buffer.from(`${name}\n`), Uint8Array.of(SIGNATURE_TYPES[role]), publicKey);
@@ -101,12 +104,14 @@ export function cosign(key: SigningKey, text: string, unixSeconds: number): Uint
 	return Uint8Array.of(...timestamp, ...key.sign(cosignedMessage(text, unixSeconds)));
 }
 
-/** When a cosignature says it was made, in seconds since 1970. */
+/** Returns a cosignature's timestamp, in seconds since 1970. */
 export function cosignedSeconds(cosignature: Uint8Array): number {
 	return Number(Buffer.from(cosignature).readBigUInt64BE());
 }
 
-/** True for a log's signature of `text`, or a witness's cosignature, as the key's role has it. */
+/**
+ * Whether `signature` is a valid log signature or witness cosignature of `text`, depending on the key's role.
+ */
 export function isSignedBy({ role, publicKey }: VerifierKey, text: string, signature: Uint8Array): boolean {
 	const signer = peerIdFromPublicKey(publicKey);
 	if (role === "log") return verifySignature(signer, Buffer.from(text), signature);

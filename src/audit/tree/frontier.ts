@@ -72,7 +72,7 @@ export function subtreeHeights(size: number): number[] {
 	return heights;
 }
 
-/** The root over complete subtrees of falling height. */
+/** Returns the root over complete subtrees of decreasing height. */
 export function rootOfSubtrees(hashes: readonly Uint8Array[]): Uint8Array {
 	return hashes.length === 0 ? sha256() : hashes.reduceRight((right, left) => nodeHash(left, right));
 }

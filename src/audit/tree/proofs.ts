@@ -9,7 +9,7 @@ export interface StoredTree {
 	subtreeHash(height: number, index: number): Promise<Uint8Array>;
 }
 
-/** The hashes of the frontier as it was at a size. */
+/** Returns the frontier hashes of the tree at the given size. */
 export function frontierAt(tree: StoredTree, size: number): Promise<Uint8Array[]> {
 	return subtrees(tree, 0, size);
 }
@@ -29,7 +29,7 @@ export async function consistencyProof(
 	return from === 0 ? siblings : [...(await subtrees(tree, from, earlierSize)), ...siblings];
 }
 
-/** Goes from the root towards a leaf, as far as the subtree of leaves `from` to `to - 1` that `isThere`. */
+/** Descends from the root toward a leaf until `isThere` accepts the subtree of leaves `from` to `to - 1`. */
 async function descend(
 	tree: StoredTree,
 	index: number,

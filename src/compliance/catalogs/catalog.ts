@@ -12,7 +12,7 @@ import hipaa from "./hipaa.json" with { type: "json" };
 const attestationSchema = z.strictObject({
 	id: z.string(),
 	statement: z.string(),
-	/** Any one of them may give it. */
+	/** Any one of these roles may file the attestation. */
 	roles: z.array(z.string()).min(1),
 	/** At most. */
 	validMonths: z.int().min(1),

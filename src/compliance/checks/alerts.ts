@@ -4,7 +4,7 @@ import { type Check, judged, unknown } from "./check.ts";
 
 const TEST_VALID_DAYS = 92;
 
-/** As `node.started` has them. */
+/** The alert routes as recorded in `node.started`. */
 const configuredSchema = z.object({
 	routes: z.array(z.object({ name: z.string(), destination: z.string() })),
 });

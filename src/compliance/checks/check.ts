@@ -25,9 +25,9 @@ export interface Check {
 	readonly evidence: `${"cfg" | "log" | "meas" | "inv"}.${string}`;
 	/** States exactly what `cases` tests. */
 	readonly text: string;
-	/** The finding where there is no case. */
+	/** The finding to report when there are no cases. */
 	readonly none: string;
-	/** Its cases depend on the law; any other check runs once for all laws. */
+	/** Set if the cases depend on the law. Other checks run once for all laws. */
 	readonly byLaw?: true;
 	cases(examined: Examined): readonly Case[];
 }
@@ -96,7 +96,7 @@ export function verdictOf(
 		return { outcome: "no_evidence", finding: `Will fail once there are records, for ${named}.`, entries };
 	if (cases === failed) return { outcome: "failed", finding: `Fails for ${named}.`, entries };
 	if (cases === no_evidence) return { outcome: "no_evidence", finding: `Unknown for ${named}.`, entries };
-	// Controls are about processing: without any, good settings show nothing yet.
+	// Controls apply to processing, so correct settings are not evidence until records have been used.
 	if (examined.activities.length === 0)
 		return {
 			outcome: "no_evidence",
@@ -111,7 +111,7 @@ function firstFew(texts: readonly string[], separator: string): string {
 	return [...texts.slice(0, MAX_NAMED_CASES), ...(more > 0 ? [`and ${more} more`] : [])].join(separator);
 }
 
-/** Ascending and disjoint; the last one takes in all for which there is no room. */
+/** Returns ascending, disjoint ranges. The last range absorbs any that do not fit. */
 function rangesOf(citations: readonly Citation[]): EntryRange[] {
 	const cited = citations
 		.filter((citation) => citation !== undefined)

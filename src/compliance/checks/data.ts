@@ -11,7 +11,7 @@ import { eachJob } from "./jobs.ts";
 const NO_DATA = "No data set is in scope.";
 const NO_USE = "No records were read in scope.";
 
-/** @param judge gets the latest registration */
+/** @param judge receives the dataset's latest registration */
 function eachDataset(
 	judge: (name: string, added: Entry<"data.added">, log: Evidence) => Case | readonly Case[],
 ): Check["cases"] {
@@ -51,7 +51,10 @@ function observationOf(added: Entry<"data.added">, log: Evidence): Entry<"observ
 	return observed !== undefined && observed.index > added.index ? observed : undefined;
 }
 
-/** Not where columns go by their place, are too many for an entry, or are known to a trainer alone. */
+/**
+ * Whether the log names every column. It does not if columns are positional, too many for an entry, or known
+ * only to a trainer.
+ */
 function isFullyNamed(added: Entry<"data.added">, log: Evidence): boolean {
 	return !added.facts.furtherColumns && observationOf(added, log)?.facts.datesAndHighAges !== undefined;
 }

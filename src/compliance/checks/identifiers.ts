@@ -4,7 +4,7 @@
  */
 import type { FeatureColumn } from "../../data/features/featureColumns.ts";
 
-/** After 45 CFR 164.514(e)(2). */
+/** Direct identifiers, based on 45 CFR 164.514(e)(2). */
 const DIRECT = [
 	/^(name|id)$|\b(first|last|full|given|family|maiden|sur|user|patient|customer) ?name\b/,
 	/\b(address|street|(tele)?phone|fax|e ?mail|url|ip)\b/,
@@ -14,7 +14,7 @@ const DIRECT = [
 /** Further locations and dates that 164.514(b)(2)(i)(B) and (C) forbid. */
 const PLACE_OR_DAY =
 	/\b(zip(?! 3\b)|zipcode|post(al)? ?code|city|town|county|precinct|latitude|longitude|dob|birthday|birthdate|date)\b/;
-/** Safe harbor allows one category of 90 and older, which a bound of 90 makes. */
+/** Safe harbor allows a single category for ages 90 and older. Clamping at 90 produces that category. */
 const OLDEST_AGE = 90;
 
 /** `patientID2` is `patient id 2`. */

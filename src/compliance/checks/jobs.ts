@@ -9,7 +9,7 @@ import { type Case, type Check, type Examined, judged, unknown } from "./check.t
 const NO_JOB = "No job ran in scope.";
 const AUDIT_VALID_DAYS = 365;
 
-/** @param judge gives no case for a job that the rule is not about */
+/** @param judge returns no case for a job that the rule does not apply to */
 export function eachJob(
 	judge: (job: Activity, proposed: Entry<"job.proposed">, examined: Examined) => Case | readonly Case[],
 ): Check["cases"] {

@@ -11,7 +11,10 @@ const EEA = new Set(
 
 type Agreement = Entry<"compliance.agreement">;
 
-/** @param problemOf gets the agreements in force at a job's first and last work; undefined where there was none */
+/**
+ * @param problemOf receives the agreements in force at a job's first and last activity, with undefined where
+ *   there was none
+ */
 function eachPartner(problemOf: (inForce: readonly (Agreement | undefined)[]) => Problem): Check["cases"] {
 	return (examined) => {
 		const { log } = examined;
@@ -33,7 +36,7 @@ function eachPartner(problemOf: (inForce: readonly (Agreement | undefined)[]) =>
 	};
 }
 
-/** A later declaration replaces earlier ones from its beginning on, so that it can also end one early. */
+/** A later declaration supersedes earlier ones from its start date, so it can also end an agreement early. */
 function inForceAt(agreements: readonly Agreement[], time: string): Agreement | undefined {
 	const atMs = Date.parse(time);
 	const begun = agreements.findLast(({ facts }) => Date.parse(facts.validFrom) <= atMs);

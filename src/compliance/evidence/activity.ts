@@ -5,13 +5,13 @@
 import type { Entry, FactsOf } from "../../audit/entry.ts";
 import type { EntryRange } from "../assessment.ts";
 
-/** Rounding between two computations of one epsilon. */
+/** Tolerance for rounding differences between two computations of the same epsilon. */
 const EPSILON_TOLERANCE = 1e-9;
 
 /** Entries that one rule was applied to. */
 export interface Tally {
 	readonly range: EntryRange;
-	/** Index of the first that broke it. */
+	/** The index of the first entry that violated the rule. */
 	readonly brokenAt: number | undefined;
 }
 
@@ -19,7 +19,7 @@ export type RoundRule = "withinLimit" | "paid" | "cohort" | "useLogged";
 
 export class Activity {
 	readonly id: string;
-	/** Fewest contributors that the charter asked for when it became known. */
+	/** The minimum number of contributors that the charter required when the activity first appeared. */
 	readonly #minimumCohort: number | undefined;
 	/** Charges that have neither paid for a release nor been refunded, as of their latest attempt. */
 	readonly #unspent = new Map<string, FactsOf<"budget.charged">>();
@@ -28,7 +28,7 @@ export class Activity {
 	accepted: Entry<"job.accepted"> | undefined;
 	readonly starts: Entry<"job.started">[] = [];
 	readonly uses: Entry<"data.used">[] = [];
-	/** Its first and last work on records in the period. */
+	/** The first and last entries in the period that show work on records. */
 	worked: { readonly first: Entry; readonly last: Entry } | undefined;
 	/** The tallies of the reporting period. */
 	readonly tallies: Partial<Record<RoundRule, Tally>> = {};
@@ -45,7 +45,10 @@ export class Activity {
 		return this.proposed === undefined ? this.id : `job ${this.id.slice(0, 12)}`;
 	}
 
-	/** @param isInPeriod entries before the period are not judged, but may pay for what is */
+	/**
+	 * @param isInPeriod entries before the period are not evaluated, but their charges may cover releases
+	 *   within it
+	 */
 	add(entry: Entry, isInPeriod: boolean): void {
 		const verdicts = this.#follow(entry);
 		if (!isInPeriod) return;
@@ -62,7 +65,7 @@ export class Activity {
 		}
 	}
 
-	/** @returns for work on records, whether it keeps each rule that applies to it */
+	/** @returns for work on records, whether the entry satisfies each applicable rule */
 	#follow(entry: Entry): Partial<Record<RoundRule, boolean>> | undefined {
 		this.dataset ??= entry.dataset;
 		switch (entry.type) {

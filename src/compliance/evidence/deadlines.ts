@@ -1,7 +1,7 @@
 /** Finds the deadlines at which an assessment changes without any new event. */
 import { DAY_MS, type Evidence } from "./evidence.ts";
 
-/** The first moment after a last day, in UTC. */
+/** Returns the first instant after the given day, in UTC. */
 export function afterDayMs(day: string): number {
 	return Date.parse(day) + DAY_MS;
 }

@@ -80,7 +80,7 @@ export class Evidence {
 		return (this.#last?.index ?? -1) + 1;
 	}
 
-	/** The end of the period or of the log, whichever is earlier; 0 of an empty log. */
+	/** The end of the period or of the log, whichever is earlier; 0 for an empty log. */
 	get asOfMs(): number {
 		return this.#last === undefined ? 0 : Math.min(Date.parse(this.#last.time), this.#toMs);
 	}
@@ -139,7 +139,7 @@ export class Evidence {
 			this.#failedVerification = facts.holds ? undefined : `entry ${index} records a failed verification.`;
 		if (type === "log.alarm" && facts.own)
 			this.#contradiction = `entry ${index} records a ${facts.reason.replace("_", " ")} of this log.`;
-		// A restored node signs as another log, and says what it has lost.
+		// A restored node signs as a different log and reports what it lost.
 		if (type === "backup.restored") this.#contradiction = undefined;
 	}
 

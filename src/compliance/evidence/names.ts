@@ -7,7 +7,7 @@ import type { Scope } from "../assessment.ts";
 import type { Evidence } from "./evidence.ts";
 
 /**
- * @param asked a job by the beginning of its id, a federation by its id or its name
+ * @param asked may name a job by an id prefix, and a federation by id or name
  * @throws AlthingError `compliance.scope_not_found`, `compliance.bad_period`
  */
 export function resolvedScope(log: Evidence, asked: Scope): Scope {
@@ -39,7 +39,7 @@ export function resolvedScope(log: Evidence, asked: Scope): Scope {
 /** @returns the peer id of a present or former member @throws AlthingError `compliance.member_not_found` */
 export function memberNamed(log: Evidence, name: string): string {
 	const members = log.all("charter.changed").flatMap(({ facts }) => facts.members);
-	// An organization may call itself by another's peer id.
+	// An organization could use another member's peer id as its name.
 	if (members.some(({ peer }) => peer === name)) return name;
 	const peers = members.filter(({ organization }) => organization === name).map(({ peer }) => peer);
 	return theOne(peers, "compliance.member_not_found", `member ${name}`, "federation show");

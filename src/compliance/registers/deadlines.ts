@@ -74,7 +74,7 @@ function later(day: string, count: number, unit: TimeLimit["unit"]): string {
 	if (unit === "months") {
 		const dayOfMonth = date.getUTCDate();
 		date.setUTCMonth(date.getUTCMonth() + count);
-		// A month without that day ends the period with its last (Regulation 1182/71, Article 3(2)(c)).
+		// If the month has no such day, the period ends on its last day (Regulation 1182/71, Article 3(2)(c)).
 		if (date.getUTCDate() !== dayOfMonth) date.setUTCDate(0);
 	} else
 		for (let left = count; left > 0; ) {

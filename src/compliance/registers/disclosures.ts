@@ -25,14 +25,14 @@ export interface Disclosure
 		| "disclosure"
 		| "entries"
 	> {
-	/** As it was then, completed by what was stated later. */
+	/** The statement in force at the time, with gaps filled from later statements. */
 	readonly statement: Statement;
 	readonly isPurposeStatedLater: boolean;
-	/** The paragraph by which an individual's accounting may leave it out. */
+	/** The paragraph that exempts the disclosure from an individual's accounting. */
 	readonly exemption: string | null;
 }
 
-/** A file of a model that a caller got. Where it went from there, the node cannot see. */
+/** A model file that a caller exported. The node cannot see where it went afterward. */
 export interface ModelExport {
 	readonly job: string;
 	readonly name: string;

@@ -16,11 +16,11 @@ export const affectedJobSchema = z.object({
 	 * unknown origin.
 	 */
 	how: z.enum(["read", "inherited", "unknown_start"]),
-	/** The affected job whose model it started from. */
+	/** The affected job whose model this job started from. */
 	through: z.string().nullable(),
-	/** Hash of its latest model here. */
+	/** The hash of the job's latest model on this node. */
 	model: z.string().nullable(),
-	/** Organizations that got its results. */
+	/** The organizations that received the job's results. */
 	heldBy: z.array(z.string()),
 	exportedFiles: z.int(),
 	retraining: z.object({ job: z.string(), state: z.string() }).nullable(),
@@ -105,7 +105,9 @@ function affectedJob(
 	};
 }
 
-/** Also those from before the period: their models may still be there. */
+/**
+ * Returns the erasure records, including those from before the period, because their models may still exist.
+ */
 export function erasureRecords(history: History): ErasureRecord[] {
 	const isOfJobs = (history.scope.job ?? history.scope.federation) !== undefined;
 	return history.erasures.flatMap((entry) => {

@@ -21,9 +21,9 @@ export interface JobHistory {
 	decided?: Entry<"job.accepted" | "job.refused">;
 	ended?: Entry<"job.ended"> | undefined;
 	use?: Entry<"data.used">;
-	/** The first entry that shows this organization's records in it. */
+	/** The first entry that shows the job using this organization's records. */
 	firstUse?: Entry;
-	/** All that ever took part: organizations by peer id. */
+	/** Every organization that ever participated, by peer id. */
 	readonly participants: Map<string, string>;
 	/** The hash of the job's starting model. */
 	start?: string;
@@ -35,7 +35,7 @@ export interface JobHistory {
 	readonly exports: Entry<"model.exported">[];
 	/** Its first and last entry within the period; absent where it has none. */
 	active?: { readonly first: Entry; last: Entry };
-	/** Within the period: results with a contribution from here. */
+	/** The number of results in the period that this node contributed to. */
 	releases: number;
 }
 
@@ -82,7 +82,7 @@ export class History {
 	readonly jobs = new Map<string, JobHistory>();
 	readonly requests = new Map<string, RequestHistory>();
 	readonly erasures: Entry<"erasure.ordered">[] = [];
-	/** Jobs by the hash of a model that they had after any round. Without noise, several may have the same. */
+	/** Jobs by the hash of their model after any round. Without noise, several jobs may share a hash. */
 	readonly makers = new Map<string, Set<string>>();
 	/** The latest charge of each account. */
 	readonly lastCharges = new Map<string, Entry<"budget.charged">>();
@@ -95,7 +95,7 @@ export class History {
 		this.scope = scope;
 	}
 
-	/** Takes entries in the log's order. Those from the period's end on change nothing. */
+	/** Adds the next entry, in log order. Entries at or after the end of the period are ignored. */
 	add(entry: Entry): void {
 		const { to } = this.scope;
 		if (to !== undefined && Date.parse(entry.time) >= Date.parse(to)) return;
@@ -104,7 +104,7 @@ export class History {
 		if (entry.job !== undefined) this.#addOfJob(entry.job, entry);
 	}
 
-	/** Data sets of the same records have one account. */
+	/** Returns a dataset's budget account. Datasets with the same records share one account. */
 	accountOf(dataset: string): string {
 		return this.datasets.get(dataset)?.added?.facts.account ?? dataset;
 	}
@@ -113,7 +113,7 @@ export class History {
 		return this.scope.from !== undefined && Date.parse(time) < Date.parse(this.scope.from);
 	}
 
-	/** Whether the scope takes a job in, whenever it ran. */
+	/** Whether a job is in scope, regardless of when it ran. */
 	covers({ id, dataset, proposed }: JobHistory): boolean {
 		const { job = id, federation } = this.scope;
 		return (

@@ -27,7 +27,7 @@ export interface JobRecord {
 	readonly promise: { readonly epsilon: number; readonly delta: number } | null;
 	/** Absent, not null, where the log has none: reports of older logs must keep their bytes to verify. */
 	readonly disclosure?: StatedDisclosure | undefined;
-	/** Since it began, also before the period. */
+	/** The epsilon spent since the job began, including before the period. */
 	readonly epsilonSpent: number | null;
 	readonly entries: readonly EntryRange[];
 }

@@ -15,7 +15,7 @@ export interface ProcessingRecord {
 	readonly dataset: string;
 	readonly registeredAt: string | null;
 	readonly removedAt: string | null;
-	/** Those that the log names, and how many there are in all. */
+	/** The columns named in the log. `columnCount` is the total number. */
 	readonly columns: readonly string[];
 	readonly columnCount: number;
 	/** The public size, never the exact one. */
@@ -31,7 +31,7 @@ export interface ProcessingRecord {
 	readonly jobs: number;
 	readonly jobsWithoutPurpose: number;
 	readonly recipients: readonly string[];
-	/** In how many of the jobs. */
+	/** The number of jobs that used each safeguard. */
 	readonly safeguards: readonly { readonly safeguard: Safeguard; readonly jobs: number }[];
 	/** The state of the dataset's account at its latest charge. */
 	readonly budget: { readonly epsilonSpent: number; readonly epsilonLimit: number } | null;

@@ -42,7 +42,7 @@ export function words(code: string): string {
 	return code.replace("mpc", "multi-party computation").replaceAll("_", " ");
 }
 
-/** @param most shown; the others are counted */
+/** @param most the maximum number of items to list; the rest are only counted */
 export function listText(items: readonly string[], most = Infinity): string {
 	if (items.length === 0) return "none";
 	return `${items.slice(0, most).join(", ")}${items.length > most ? ` and ${items.length - most} more` : ""}`;
@@ -52,7 +52,7 @@ export function counted(count: number, noun: string): string {
 	return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** Rounded up to three decimals: a loss of privacy is never shown smaller than it is. */
+/** Formats epsilon rounded up to three decimals, so that privacy loss is never understated. */
 export function epsilonText(epsilon: number): string {
 	return `${Math.ceil(Number((epsilon * 1000).toPrecision(12))) / 1000}`;
 }

@@ -3,7 +3,7 @@
 export const REPORT_FORMATS = ["html", "pdf", "json", "oscal", "dpv", "csv"] as const;
 export type ReportFormat = (typeof REPORT_FORMATS)[number];
 
-/** A CSV file has one of them. */
+/** The tables that can be exported as CSV, one per file. */
 export const CSV_TABLES = [
 	"controls",
 	"processing",

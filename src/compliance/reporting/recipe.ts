@@ -14,7 +14,7 @@ export const WORDING = 2;
 const name = z.string().min(1).max(256);
 
 const recipeSchema = z.strictObject({
-	/** The release that makes it: another may have other checks and other words. */
+	/** The release that generates the report. Other releases may have different checks and wording. */
 	software: name,
 	/** Absent in reports with the first wording (firstWording.ts). */
 	wording: z.literal(WORDING).optional(),
@@ -43,7 +43,7 @@ const PREFIX = "urn:althing:report:1:";
  */
 const MIN_CHARACTERS = 160;
 
-/** With keys and laws in one order, however they were given. */
+/** Returns the recipe with its keys and laws in canonical order. */
 export function canonicalRecipe(recipe: Recipe): Recipe {
 	return recipeSchema.parse({ ...recipe, laws: LAWS.filter((law) => recipe.laws.includes(law)) });
 }

@@ -7,7 +7,10 @@ import { oscalOf } from "./oscal.ts";
 import type { Report } from "./report.ts";
 import { documentOf } from "./sections/sections.ts";
 
-/** In the format that its recipe names. @param readFonts is called for a PDF alone */
+/**
+ * Renders a report in the format that its recipe names.
+ * @param readFonts called only for PDF
+ */
 export async function render(report: Report, readFonts: () => Promise<Fonts>): Promise<Uint8Array> {
 	const { format, table = "controls" } = report.recipe;
 	const json = (value: object) => Buffer.from(`${JSON.stringify(value, null, "\t")}\n`);

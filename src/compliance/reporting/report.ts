@@ -14,9 +14,9 @@ export interface Report {
 	readonly organization: string;
 	readonly peer: string | null;
 	readonly federation: { readonly id: string; readonly name: string } | null;
-	/** ISO times, by the log and never by a clock. */
+	/** ISO times taken from the log, never from the clock. */
 	readonly period: { readonly from: string; readonly to: string };
-	/** The node did things before it had a log, of which the report says nothing. */
+	/** Whether the node has activity that predates its log, which the report does not cover. */
 	readonly isOlderThanLog: boolean;
 	readonly assessment: Assessment;
 	readonly registers: Registers;
@@ -28,7 +28,10 @@ export const NAMESPACE = "urn:althing:terms:";
 const NOTICE =
 	"This report lists which automated checks passed and which attestations are on file, according to one node's audit log. It is evidence for a person to evaluate. It is not legal advice, and not a finding of compliance with any law.";
 
-/** @param history and `assessment`: of the entries that the recipe names, at least one of them before the period's end */
+/**
+ * @param history like `assessment`, built from the entries that the recipe names, at least one of which
+ *   precedes the period's end
+ */
 export function reportOf(recipe: Recipe, history: History, assessment: Assessment): Report {
 	const { node, charter, began } = history;
 	const to = assessment.asOf!;
@@ -42,7 +45,7 @@ export function reportOf(recipe: Recipe, history: History, assessment: Assessmen
 		peer: node?.facts.peer ?? null,
 		federation:
 			charter === undefined ? null : { id: charter.facts.federationId, name: charter.facts.federation },
-		// It does not claim a time of which there is no log.
+		// The report does not claim to cover time before the log began.
 		period: { from: asked !== undefined && Date.parse(asked) > Date.parse(logged) ? asked : logged, to },
 		isOlderThanLog: (began?.facts.earlierRecords ?? 0) > 0,
 		assessment: wordedAssessment(recipe, assessment),

@@ -63,7 +63,7 @@ export class GeometricSkips {
 	/** min(G, span). */
 	#draw(): number {
 		const uniform = this.#words.word53();
-		// How many thresholds are above it: the list descends.
+		// Count the thresholds above the sample. The list is in descending order.
 		let low = 0;
 		let high = this.#span;
 		while (low < high) {

@@ -17,7 +17,7 @@ import { shuffled } from "./shuffleWindow.ts";
 
 /** How a step selects its records. */
 export type StepSampling =
-	/** Each independently with probability `rate`. */
+	/** Includes each record independently with probability `rate`. */
 	| { readonly kind: "poisson"; readonly rate: number }
 	/** Those assigned to this step of a cycle of `separation` steps. */
 	| { readonly kind: "cycle"; readonly separation: number };
@@ -51,7 +51,7 @@ export interface PassRequest {
 	readonly knownRows?: number;
 	/** Collect the batches of the steps first .. first + steps - 1; `knownRows` is needed for it. */
 	readonly plan?: PlannedSteps;
-	/** Parts of which every record is wanted. */
+	/** The parts from which every record is required. */
 	readonly every?: readonly EveryRecord[];
 	/** Randomness for shuffling the source's parts, if it has any. Not allowed with `plan`. */
 	readonly partsBy?: RandomWords;
@@ -154,9 +154,9 @@ export async function* chunksUntil<Chunk>(
 
 /** Decides which steps select a record. */
 interface Choice {
-	/** Whether a record must be looked at to know. */
+	/** Whether the choice requires inspecting every record. */
 	readonly everyRecord: boolean;
-	/** The next record that some step wants. */
+	/** The next record that any step needs. */
 	readonly next: number;
 	/** Assigns the record to its steps; `batches` is left out for a record of the other part. */
 	visit(row: number, record: Float32Array, label: number, batches: PlannedBatches | undefined): void;

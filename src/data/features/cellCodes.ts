@@ -15,10 +15,13 @@ export type CellCode = (text: string) => number;
 /** A column to read. For a class label, `otherCode` is the code of every non-empty text outside its list. */
 export type ReadColumn = FeatureColumn & { readonly otherCode?: number };
 
-/** Reads a normalized text; undefined for one that is no value of its column. */
+/** Parses normalized text. Returns undefined if it is not a valid value for the column. */
 export type ValueReader = (text: string) => number | undefined;
 
-/** Columns for reading cells that no schema describes. The bounds give a two-digit year no century. */
+/**
+ * Column definitions for cells without a schema. The date bounds do not resolve a two-digit year to a
+ * century.
+ */
 export const ANY_NUMBER: FeatureColumn = { name: "", kind: "number", bounds: [0, 1] };
 export const ANY_DATE: FeatureColumn = { name: "", kind: "date", bounds: ["1600-01-01", "2099-12-31"] };
 
@@ -88,7 +91,8 @@ export function missingCodeTest(
 ): (text: string, value: number | undefined) => boolean {
 	const codes = missingCodesOf(column, format);
 	if (codes.length === 0) return () => false;
-	// Codes and listed values are one list: the code NA does not take the value Na away, nor the code 0 the word no.
+	// Look up codes and listed values together, so that the code NA does not shadow the value Na, nor the code
+	// 0 the word no.
 	const lookup = listLookup([
 		...listOf(column).map(([text]) => [text, 0] as const),
 		...codes.map((code) => [code, 1] as const),

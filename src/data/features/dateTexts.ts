@@ -4,7 +4,7 @@ export const DATE_ORDERS = ["dmy", "mdy", "ymd"] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];
 
 export interface DateParts {
-	/** As written: below 100 where the century is left out. */
+	/** The year as written, which is below 100 if the century is omitted. */
 	readonly year: number;
 	readonly hasCentury: boolean;
 	/** From 1. */

@@ -159,7 +159,7 @@ function contradictionIn(column: FeatureColumn): string | undefined {
 	}
 }
 
-/** Whether cells that are not of the column's kind count as missing. */
+/** Whether cells that do not match the column's kind count as missing. */
 export function isLenient(column: FeatureColumn): boolean {
 	return column.kind !== "category" && column.unreadable === "missing";
 }

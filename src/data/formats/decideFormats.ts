@@ -14,7 +14,7 @@ export interface FormatRequest {
 	/** Names the source in messages. */
 	readonly source: string;
 	readonly texts: SourceTexts;
-	/** Only these are looked at: an ignored column decides nothing. */
+	/** The columns to inspect. Ignored columns do not affect the decision. */
 	readonly columns: readonly FormatColumn[];
 	readonly stated: StatedFormats;
 	/** How strongly the file type implies that the point in 1.234 is a decimal mark. */
@@ -23,7 +23,7 @@ export interface FormatRequest {
 
 export interface FormatDecision {
 	readonly formats: DecidedFormats;
-	/** Places of the number columns whose cells are all empty or plain numbers, for each decimal mark. */
+	/** For each decimal mark, the indices of the number columns whose cells are all empty or plain numbers. */
 	readonly plain: Readonly<Record<DecimalMark, readonly number[]>>;
 	/** The part of `formats` that is stated, or that may not be found again among fewer columns. */
 	readonly toRestate: DecidedFormats;

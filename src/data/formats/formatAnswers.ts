@@ -7,7 +7,7 @@ import { DateEvidence } from "./formatEvidence.ts";
 import { type FormatFinding, isRefusal } from "./formatFindings.ts";
 import type { FormatColumn } from "./statedFormats.ts";
 
-/** A column's decimal mark or date format, while it is decided. */
+/** The pending decision on a column's decimal mark or date format. */
 export interface Question extends Witness {
 	readonly column: FormatColumn;
 	readonly key: FormatFinding["key"];
@@ -25,7 +25,7 @@ export interface Answer {
 
 const NO_FORMAT: Answer = { findings: [] };
 
-/** @param questions of one kind: columns whose format is not stated are witnesses for each other */
+/** @param questions all of one kind; columns without a stated format serve as evidence for each other */
 export function answerer(
 	questions: readonly Question[],
 	convention: Convention,

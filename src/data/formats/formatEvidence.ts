@@ -20,11 +20,16 @@ export abstract class FormatEvidence {
 	readonly against: readonly RecordTally[];
 	/** Records that two formats read differently. */
 	readonly ambiguous = new RecordTally();
-	/** The ambiguous records that no convention settles: 1,234 and 03/04/1980, but not 1.234 and 03.04.1980. */
+	/**
+	 * The ambiguous records that no convention resolves: 1,234 and 03/04/1980, but not 1.234 and 03.04.1980.
+	 */
 	readonly open = new RecordTally();
-	/** For each format, the records that it reads as another value than they have without a format. */
+	/** For each format, the records whose value differs from their value without a format. */
 	readonly changedBy: readonly RecordTally[];
-	/** Numbers of records that some format reads, that are read without one too, and that hold another text. */
+	/**
+	 * The number of records that some format can read, that can also be read without a format, and that hold
+	 * other text.
+	 */
 	values = 0;
 	valuesWithoutFormat = 0;
 	texts = 0;
@@ -133,7 +138,7 @@ export class NumberEvidence extends FormatEvidence {
 const ISO_DATE = /^\d{4}-/;
 /** A date that needs an order and no bounds. */
 const WITH_SEPARATORS = /^\d\d?[./-]\d\d?[./-]\d{4}/;
-/** Characters of a date with its century, at least. */
+/** The minimum length of a date that includes its century. */
 const SHORTEST_DATE = 8;
 
 export class DateEvidence extends FormatEvidence {
@@ -142,7 +147,10 @@ export class DateEvidence extends FormatEvidence {
 	readonly #bounds: readonly [number, number] | undefined;
 	readonly #isCode: ReturnType<typeof missingCodeTest>;
 
-	/** @param column undefined for a column without a schema: two-digit years and eight digits are then no dates */
+	/**
+	 * @param column undefined for a column without a schema, where two-digit years and eight-digit numbers are
+	 *   not read as dates
+	 */
 	constructor(column: Extract<FeatureColumn, { kind: "date" }> | undefined, format: ColumnFormat) {
 		super(DATE_ORDERS.length);
 		this.#bounds = column && dayBounds(column);

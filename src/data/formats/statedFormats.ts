@@ -40,7 +40,10 @@ export function formatsIn({ label, features }: DatasetSchema): StatedFormats {
 	return stated.length === 0 ? {} : { formats: Object.fromEntries(stated) };
 }
 
-/** Combines two statements. The later one wins, also where it is about all columns; missing-value codes add up. */
+/**
+ * Merges two sets of stated formats. The later one takes precedence, even if it applies to all columns.
+ * Missing-value codes accumulate.
+ */
 export function overriding(earlier: StatedFormats, later: StatedFormats): StatedFormats {
 	const { decimal, dateFormat } = later;
 	const formats = new Map<string, ColumnFormat>();
@@ -110,7 +113,7 @@ export function mayHold(column: FeatureColumn | undefined, kind: "number" | "dat
 
 function commonFormat(stated: ColumnFormat, column: FeatureColumn | undefined): ColumnFormat {
 	const hasList = column?.kind === "category" || column?.kind === "yes-no";
-	// A code for all columns, such as 0, does not take a listed value away.
+	// A missing-value code for all columns, such as 0, does not override a listed value.
 	const listed = hasList && stated.missingValues !== undefined ? valueReader(column, {}) : undefined;
 	return {
 		decimal: mayHold(column, "number") ? stated.decimal : undefined,

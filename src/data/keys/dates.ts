@@ -7,7 +7,10 @@ const SEPARATED = /^(\d{1,4})\s*[-./ ]\s*(\d{1,2})\s*[-./ ]\s*(\d{1,4})(?:[T ].*
 const YEAR_FIRST = /^((?:1[89]|2[01])\d\d)(0\d|1[0-2])(\d\d)(?:[T ].*|\d{4}(?:\d\d)?(?:[.+-].*)?)?$/;
 const YEAR_LAST = /^(\d\d)(\d\d)((?:1[89]|2[01])\d\d)$/;
 
-/** @returns the date as `1980-04-03`; undefined if the text is no day of the calendar with a four-digit year */
+/**
+ * @returns the date as `1980-04-03`, or undefined if the text is not a valid calendar date with a four-digit
+ *   year
+ */
 export function isoDate(text: string, order: DateOrder): string | undefined {
 	const numbers = SEPARATED.exec(text) ?? YEAR_FIRST.exec(text) ?? YEAR_LAST.exec(text);
 	if (numbers === null) return undefined;

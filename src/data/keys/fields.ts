@@ -25,7 +25,7 @@ const onlyOf = ({ source, flags }: RegExp) => new RegExp(`^(?:${source})(?:[ _,-
 const MISSING_WORDS = onlyOf(
 	/n[./]?a\.?|<na>|-?nan|nat|null|<null>|none|nil|\\n|undefined|unknown|missing|-?inf(?:inity)?|#(?:n\/a|nv|(?:value|ref|num|null|div\/0)!|name\?)/i,
 );
-/** People have these names, and programs do not capitalize the words this way. */
+/** These are real names, and programs do not capitalize missing-value markers this way. */
 const NAME_LIKE_WORDS = onlyOf(/Na|Nan|Nat|Nil|Null/);
 const NAME_KINDS: ReadonlySet<string> = new Set(["name", "similar", "given_name", "family_name"]);
 const CONTENT = /[\p{L}\p{N}\p{So}\p{Co}]/u;
@@ -45,7 +45,7 @@ export function readField(written: string, field: KeyField, isAlone: boolean): R
 	return typeof reading === "string" && placeholdersOf(field).has(reading) ? MISSING : reading;
 }
 
-/** The field that changes least. */
+/** The field definition that applies the least normalization. */
 export const AS_WRITTEN = { kind: "text", ignore: [] } satisfies KeyField;
 
 /** Whether a key is missing, shortened or unreadable whatever a job's rules are. */

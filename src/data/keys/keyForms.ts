@@ -73,7 +73,7 @@ export function splitKey(key: string, { fields, separator }: KeyForms): readonly
 	return parts.length === fields.length ? parts : undefined;
 }
 
-/** A key as people read it, with a visible separator between the cells of several key columns. */
+/** Formats a key for display, with a visible separator between the cells of a multi-column key. */
 export function shownKey(key: string, { separator = ";" }: KeyForms): string {
 	return key.replaceAll(BETWEEN_KEY_COLUMNS, () => separator);
 }

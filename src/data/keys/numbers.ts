@@ -1,7 +1,7 @@
 /** Restores identifiers that a spreadsheet or program has treated as numbers. */
 
 const ZERO_DECIMALS = /^(-?\d+)[.,]0+$/;
-/** One thousand or one, depending on the locale. */
+/** Matches text that means one thousand or one, depending on the locale. */
 const MAYBE_THOUSANDS = /^-?\d{1,3}[.,]000$/;
 const SCIENTIFIC = /^(-?)([1-9])(?:[.,](\d+))?([eE])(\+?)(\d{1,3})$/;
 /** Programs print a double below 10^16 without an exponent. */

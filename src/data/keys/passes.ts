@@ -13,7 +13,7 @@ interface MatchRules {
 }
 
 export const MAX_PASSES = 64;
-/** The most fields that passes are derived from: the work doubles with each. */
+/** The maximum number of fields that passes are derived from. Each additional field doubles the work. */
 const MAX_AUTO_FIELDS = 12;
 
 const NAMES = ["given_name", "family_name", "street", "city", "text"];

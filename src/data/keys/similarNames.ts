@@ -14,9 +14,9 @@ const SAMPLE_BITS = 50;
 /** The number of sampled bits packed into one number. */
 const HALF_BITS = 25;
 
-/** Bits that each sample takes, in its order: the same everywhere. */
+/** The bit positions of each sample, in order. They are the same on every node. */
 const SAMPLED = Array.from({ length: SAMPLES }, (_, sample) => positions(`sample ${sample}`, SAMPLE_BITS));
-/** There are few pairs of letters, and many names. */
+/** Cached because many names share few letter pairs. */
 const bitsOfPairs = new Map<string, Uint16Array>();
 const MAX_PAIRS = 10_000;
 

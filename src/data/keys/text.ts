@@ -51,9 +51,9 @@ function withoutAccents(text: string): string {
 }
 
 const UUID = /^\{?[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\}?$/;
-/** Characters that only lay out an identifier. All other punctuation and all symbols are part of it. */
+/** Characters that only format an identifier. All other punctuation and all symbols are significant. */
 const GAP = /[ \-_.,:/\\#'"`・·\p{Ps}\p{Pe}\p{Pi}\p{Pf}]+/gu;
-/** Gaps that names are written with or without. */
+/** Separators that are optional in names. */
 const GAP_IN_NAME = /^(?:, |[^_,:/\\#])+$/;
 /** A gap that ends in a minus sign, as in `A_-5`. */
 const GAP_WITH_SIGN = /[_,:/\\#-] ?-$/;

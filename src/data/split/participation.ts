@@ -40,7 +40,7 @@ export function participationSlots(dataset: Dataset, key: Uint8Array, count: num
 	return slots;
 }
 
-/** Rows whose place in the cycle is that of `round`, ascending. */
+/** Returns the rows assigned to the cycle slot of `round`, in ascending order. */
 export function rowsOfRound(slots: Uint32Array, count: number, round: number): Int32Array {
 	const rows: number[] = [];
 	for (let row = 0; row < slots.length; row++) if (slots[row] === round % count) rows.push(row);

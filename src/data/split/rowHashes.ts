@@ -37,12 +37,18 @@ export class RowHashes {
 		return this.#reading.ofRow(columns, row, labels[row]!, content);
 	}
 
-	/** Decides the part of the row with this content and occurrence number. */
+	/**
+	 * Returns the hash that assigns the row with this content and occurrence number to the training or test
+	 * set.
+	 */
 	split(content: number, occurrence: number): number {
 		return this.#split.ofRow(NO_COLUMNS, 0, content, occurrence);
 	}
 
-	/** Decides its round in a participation cycle, independently of its part. */
+	/**
+	 * Returns the hash that assigns the row to a round of a participation cycle, independently of the
+	 * train/test split.
+	 */
 	lot(content: number, occurrence: number): number {
 		return this.#lot.ofRow(NO_COLUMNS, 0, content, occurrence);
 	}

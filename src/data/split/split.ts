@@ -44,11 +44,14 @@ export function neededFor(kind: SplitKind): { readonly raw: boolean; readonly ce
 
 /** Assigns the rows of one pass to the training or test set. */
 export interface Splitter {
-	/** If set, every row of the pass must be asked about exactly once, in any order. */
+	/** If set, `isHeldOut` must be called exactly once for every row of the pass, in any order. */
 	readonly needsEveryRow: boolean;
 	/** @throws AlthingError `data.bad_split`, `data.changed` */
 	isHeldOut(chunk: ColumnChunk, row: number): boolean;
-	/** A uniform 32-bit number of the row last asked about, for participation cycles. Legacy splits have none. */
+	/**
+	 * Returns a uniform 32-bit number for the row last passed to `isHeldOut`, for participation cycles. Absent
+	 * for legacy splits.
+	 */
 	readonly lot?: () => number;
 }
 

@@ -147,9 +147,9 @@ class RecordSurvey {
 }
 
 /**
- * Checks all records in one pass.
- * @param visit is shown every chunk
- * @throws AlthingError `data.*` of the source, `data.pass_ended` when the signal is given; not for cells: see unusableRecords.ts
+ * Checks all records in one pass. Invalid cells do not throw (see unusableRecords.ts).
+ * @param visit called with every chunk
+ * @throws AlthingError `data.*` from the source, or `data.pass_ended` when the signal aborts
  */
 export async function surveyRecords(
 	source: RecordSource,

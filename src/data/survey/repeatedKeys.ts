@@ -43,7 +43,7 @@ export class KeyTally {
 			return;
 		}
 		const rows = this.#counter.add(first, second) + 1;
-		// A placeholder such as NA names no person.
+		// A placeholder such as NA does not identify a person.
 		if (rows === 1 || matchesNobody(key)) return;
 		if (rows === 2) this.#repeated++;
 		this.#maxRows = Math.max(this.#maxRows, rows);

@@ -17,12 +17,12 @@ export const TONES: Readonly<Record<Tone, { readonly ink: string; readonly paper
 	muted: { ink: "#616e7c", paper: "#ffffff" },
 };
 
-/** Anybody's text; a line feed begins a new line. */
+/** Untrusted text. A line feed starts a new line. */
 export type Text = string | { readonly text: string; readonly tone: Tone };
 
 export interface Table {
 	readonly kind: "table";
-	/** Title and width of each, the widths in any one unit. */
+	/** The title and relative width of each column. */
 	readonly columns: readonly (readonly [string, number])[];
 	/** The first cell of a row is its header. */
 	readonly rows: readonly (readonly Text[])[];
@@ -60,7 +60,7 @@ export interface Document {
 	readonly subtitle: string;
 	/** ISO time that the file is dated with. */
 	readonly at: string;
-	/** ASCII for programs, in the file's metadata. */
+	/** A machine-readable ASCII identifier, stored in the file's metadata. */
 	readonly identifier: string;
 	readonly sections: readonly Section[];
 }
@@ -77,12 +77,12 @@ export function fields(...given: readonly Field[]): Block {
 	return { kind: "fields", fields: given };
 }
 
-/** @param whenEmpty is said in place of a table without rows */
+/** @param whenEmpty the text shown instead of an empty table */
 export function table(columns: Table["columns"], rows: Table["rows"], whenEmpty = "None."): Block {
 	return rows.length === 0 ? paragraph(whenEmpty) : { kind: "table", columns, rows };
 }
 
-/** Without control characters, and without those that would turn the text around them backwards. */
+/** Splits text into lines, without control characters or bidirectional controls. */
 export function linesOf(text: Text): string[] {
 	return (typeof text === "string" ? text : text.text)
 		.split("\n")

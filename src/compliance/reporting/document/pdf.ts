@@ -26,7 +26,7 @@ const STYLES = {
 	footer: { font: "regular", sizePt: 7.5 },
 } as const satisfies Record<string, Style>;
 
-/** Room for a heading and the beginning of what it heads. */
+/** The space required for a heading and the start of its content. */
 const HEADED_PT = 120;
 
 export async function pdfOf(document: Document, fonts: Fonts): Promise<Uint8Array> {
@@ -38,7 +38,7 @@ export async function pdfOf(document: Document, fonts: Fonts): Promise<Uint8Arra
 		lang: "en",
 		displayTitle: true,
 		bufferPages: true,
-		// No standard font: those know Latin-1 alone, and their files are not in a bundle.
+		// The standard fonts only cover Latin-1, and their files are not bundled.
 		font: "",
 		// Compressed output differs between zlib builds, which would make the file irreproducible.
 		compress: false,

@@ -24,7 +24,7 @@ export interface Cell {
 /** The text area of an A4 page. */
 export const AREA = { leftPt: 48, topPt: 50, widthPt: 499, bottomPt: 785 } as const;
 const LEADING = 1.35;
-/** A higher row is continued on the next page, a lower one moved there whole. */
+/** A row taller than this is split across pages. A shorter one moves to the next page whole. */
 const UNBROKEN_PT = 220;
 const RIGHT_TO_LEFT =
 	/([\p{sc=Hebrew}\p{sc=Arabic}](?:[\p{sc=Hebrew}\p{sc=Arabic}\p{M} ]*[\p{sc=Hebrew}\p{sc=Arabic}])?)/u;
@@ -43,7 +43,10 @@ export class Typesetter {
 		});
 	}
 
-	/** Begins a page unless so much is left of this one. @returns whether it did */
+	/**
+	 * Starts a new page unless `heightPt` remains on the current one.
+	 * @returns whether a page was added
+	 */
 	makeRoom(heightPt: number): boolean {
 		if (this.yPt + heightPt <= AREA.bottomPt) return false;
 		this.#pdf.addPage();
@@ -115,7 +118,8 @@ export class Typesetter {
 		const pdf = this.#pdf.font(font).fontSize(sizePt).fillColor(color);
 		let atPt = xPt;
 		for (const [i, run] of line.split(RIGHT_TO_LEFT).entries()) {
-			// With features a run is shaped whole. Word by word, those of Hebrew and Arabic would stand in the wrong order.
+			// Passing `features` shapes the run as a whole. Shaped word by word, Hebrew and Arabic would appear in
+			// the wrong order.
 			const options = { lineBreak: false, ...(i % 2 === 1 ? { features: [] } : {}) };
 			if (run !== "") pdf.text(run, atPt, yPt, options);
 			atPt += pdf.widthOfString(run, options);
@@ -140,7 +144,10 @@ export class Typesetter {
 		else element.add(draw);
 	}
 
-	/** A letter that the fonts lack is named by its code point: as empty boxes, two names would look the same. */
+	/**
+	 * Replaces characters that the fonts lack with their code points. With empty boxes, different names could
+	 * look the same.
+	 */
 	#drawable(text: string): string {
 		return text.replace(/[^ -~]/gu, (letter) => {
 			const point = letter.codePointAt(0)!;

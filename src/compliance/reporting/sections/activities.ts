@@ -70,7 +70,10 @@ export function jobsSection({ registers: { jobs, exports } }: Report): Section {
 	};
 }
 
-/** A model leaves with its card and its signature: one row for all that a caller got of it on one day. */
+/**
+ * A model is exported with its card and signature, so one row covers all of its files that a caller exported
+ * on one day.
+ */
 function exportRows(exports: readonly ModelExport[]): Text[][] {
 	const together = Map.groupBy(exports, ({ job, at, by }) => `${job}/${dayOf(at)}/${by}`);
 	return [...together.values()].map((files) => {

@@ -109,7 +109,10 @@ function statesChart({ law, counts, controls }: LawResult): Block {
 	};
 }
 
-/** Without it, no control in the state "checks passed" reads as if no check had passed. */
+/**
+ * Summarizes the individual checks. Otherwise, having no control in the state "checks passed" would suggest
+ * that no check passed.
+ */
 function checksLine({ controls }: LawResult): Block {
 	const checks = controls.flatMap((control) => (control.state === "not_applicable" ? [] : control.checks));
 	const outcomes = [...new Map(checks.map(({ id, outcome }) => [id, outcome])).values()];
