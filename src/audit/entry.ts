@@ -31,7 +31,10 @@ const stampSchema = z.object({
 	index: z.int().min(0),
 	/** The node's wall-clock time. The clock may be set back, so only `index` defines the order. */
 	time: z.iso.datetime(),
-	/** Random, base64url. A proof shows the hashes of other entries, which could be guessed without it. */
+	/**
+	 * A random base64url salt. Proofs expose the hashes of other entries, whose contents could otherwise be
+	 * guessed.
+	 */
 	salt: z.base64url().max(64),
 });
 
@@ -70,8 +73,8 @@ export function encodeEntry(entry: Entry): Uint8Array {
 }
 
 /**
- * Reads a leaf from anywhere.
- * @throws AlthingError `audit.bad_entry`, also for a type that this release does not know
+ * Decodes an untrusted leaf.
+ * @throws AlthingError `audit.bad_entry`, including for a type that this release does not know
  */
 export function decodeEntry(leaf: Uint8Array): Entry {
 	requireSize(leaf);

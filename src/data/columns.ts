@@ -89,9 +89,9 @@ export interface RecordSource {
 	 */
 	parts?(): Promise<readonly SourcePart[] | undefined>;
 	/**
-	 * One pass. Chunks are valid until the next one is asked for.
-	 * @param parts of {@link parts}, in the order in which they are wanted
-	 * @param options.lazy few rows will be read, so the source may leave work to {@link ColumnChunk.decode}
+	 * Reads one pass. Each chunk is valid until the next one is requested.
+	 * @param parts from {@link parts}, in the order to read them
+	 * @param options.lazy few rows will be read, so the source may defer work to {@link ColumnChunk.decode}
 	 * @throws AlthingError `data.unreadable`, `data.malformed`, `data.not_numeric`
 	 */
 	chunks(parts?: readonly SourcePart[], options?: { readonly lazy?: boolean }): AsyncIterable<ColumnChunk>;

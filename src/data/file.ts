@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { AlthingError } from "../../crypto/error.ts";
 
-/** Refuses a small file that would unpack to fill the memory. */
+/** Limits decompression, so that a small file cannot exhaust memory. */
 const MAX_UNPACKED_BYTES = 2 ** 31;
 
 /**

@@ -5,7 +5,9 @@ const COUNT = 3;
 const INITIAL_SLOTS = 1024;
 const MAX_LOAD = 0.75;
 
-/** The limit of passes over a source, whose memory is bounded: the table then takes 128 MiB. */
+/**
+ * The maximum number of distinct hashes in a bounded-memory pass over a source. The table then uses 128 MiB.
+ */
 export const MAX_DISTINCT = 6_000_000;
 
 /** Peak memory of a counter of this many distinct hashes, while it doubles for the last time. */

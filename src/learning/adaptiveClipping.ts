@@ -1,14 +1,13 @@
 /**
- * The clipping norm that follows a quantile of the gradients' norms (Andrew, Thakkar, McMahan,
- * Ramaswamy 2021, arXiv:1905.03871): after each round it moves geometrically towards the norm that
- * `targetQuantile` of the examples stay within. It is computed from the released, noised count
- * alone, so it is public and costs nothing beyond that count.
+ * Adaptive clipping (Andrew, Thakkar, McMahan, Ramaswamy 2021, arXiv:1905.03871). After each round, the
+ * clipping norm moves geometrically toward the `targetQuantile` quantile of the per-example gradient norms.
+ * The update uses only the released noisy count, so the norm is public and has no further privacy cost.
  *
- * Exactly rounded operations only: every node must reach the same bits.
+ * Only exactly rounded operations are used, because every node must compute the same bits.
  */
 
 export interface AdaptiveClippingSettings {
-	/** Share of the examples that should be within the norm, in (0, 1). */
+	/** The target fraction of examples within the clipping norm, in (0, 1). */
 	readonly targetQuantile: number;
 	/** eta, largest |change| of log C in one round, in (0, 1]. */
 	readonly rate: number;
@@ -19,9 +18,9 @@ export interface AdaptiveClippingSettings {
 const MAX_CHANGE = 2 ** 20;
 
 /**
- * C exp(-eta (b - gamma)), b clamped to [0, 1].
+ * Returns the next clipping norm, C exp(-eta (b - gamma)), with b clamped to [0, 1].
  * @param norm C, > 0
- * @param withinShare b, the noised estimate of the share of examples within C
+ * @param withinShare b, the noisy estimate of the fraction of examples within C
  */
 export function nextClippingNorm(
 	settings: AdaptiveClippingSettings,

@@ -2,7 +2,10 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { type Model, outputUnits } from "./model.ts";
 
-/** `features` is rows x inputs, row-major; `labels` has one value a row: class number, 0 or 1, or target. */
+/**
+ * `features` is rows x inputs, row-major. `labels` has one value per row: a class index, 0 or 1, or a
+ * regression target.
+ */
 export interface Batch {
 	readonly features: Float32Array;
 	readonly labels: Float32Array;
@@ -10,8 +13,8 @@ export interface Batch {
 }
 
 /**
- * The chosen rows of a batch, in the order given.
- * @throws AlthingError `learning.invalid_argument` for a row that is not there.
+ * Returns the selected rows of a batch, in the given order.
+ * @throws AlthingError `learning.invalid_argument` for a row that is out of range.
  */
 export function takeRows(data: Batch, rows: Uint32Array): Batch {
 	const inputs = data.rows === 0 ? 0 : data.features.length / data.rows;
@@ -29,7 +32,10 @@ export function takeRows(data: Batch, rows: Uint32Array): Batch {
 	return { features, labels, rows: rows.length };
 }
 
-/** @throws AlthingError `learning.invalid_batch` for wrong lengths or a label that is no class of the model. */
+/**
+ * @throws AlthingError `learning.invalid_batch` for wrong lengths or a label that is not one of the model's
+ *   classes.
+ */
 export function requireBatch(model: Model, { features, labels, rows }: Batch): void {
 	if (!Number.isSafeInteger(rows) || features.length !== rows * model.inputs || labels.length !== rows) {
 		throw new AlthingError(

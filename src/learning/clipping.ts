@@ -18,12 +18,15 @@ export type Clipping =
 	| { readonly mode: "flat" | "automatic"; readonly norm: number }
 	| { readonly mode: "perLayer"; readonly norms: readonly number[] };
 
-/** The L2 norm that no example's contribution exceeds: C, or the root of the sum of the layers' squares. */
+/**
+ * Returns the L2 bound on one example's contribution: C, or the root of the sum of the squared per-layer
+ * norms.
+ */
 export function contributionBound(clipping: Clipping): number {
 	return clipping.mode === "perLayer" ? Math.hypot(...clipping.norms) : clipping.norm;
 }
 
-/** Equal norms for every layer with parameters, together `norm`: C / sqrt(layers) each. */
+/** Splits `norm` evenly across the layers with parameters: C / sqrt(layers) each. */
 export function equalLayerNorms(model: Model, norm: number): number[] {
 	const layers = clippingGroups(model, "perLayer").length;
 	return new Array<number>(layers).fill(norm / Math.sqrt(layers));
@@ -79,7 +82,7 @@ export function clippingTargets(model: Model, clipping: Clipping): Float32Array 
 	});
 }
 
-/** Layers, those inside residual blocks included: the norms that are added up. */
+/** Returns the number of layer norms that are summed, including those of layers inside residual blocks. */
 function layerCount(model: Model): number {
 	return model.layers.reduce(
 		(count, layer) => count + (layer.kind === "residual" ? layer.layers.length + 2 : 1),

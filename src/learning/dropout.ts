@@ -6,9 +6,9 @@ import type { Model } from "./model.ts";
 import { dropoutSizes } from "./shapes.ts";
 
 /**
- * Fresh masks for one step, one for each dropout layer in order: `rows` x values of 0 with the
- * layer's probability, else 1 / (1 - rate). Independent between examples, so clipping bounds an
- * example's contribution as without them; privacy does not rest on their randomness.
+ * Draws fresh masks for one step, one per dropout layer in order. Each has `rows` x values entries that are 0
+ * with the layer's dropout rate and 1 / (1 - rate) otherwise. Masks are independent across examples, so
+ * clipping still bounds each example's contribution. Privacy does not depend on their randomness.
  */
 export function drawDropoutMasks(model: Model, rows: number): Float32Array[] {
 	const rates = dropoutRates(model.layers);

@@ -2,7 +2,7 @@
 import type { Vector } from "../privacy/values.ts";
 import { passes } from "./vectors/passes.ts";
 
-/** Values that one instruction reads. */
+/** The maximum number of values that one instruction reads. */
 const MAX_LANES = 4;
 
 /** True when no value is NaN or infinite. */

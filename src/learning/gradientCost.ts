@@ -13,26 +13,29 @@ import {
 	windowsOf,
 } from "./shapes.ts";
 
-/** A kernel of d x p that acts alike at a number of positions. */
+/** A d x p kernel that is shared across a number of positions. */
 export interface KernelSize {
 	readonly positions: number;
 	readonly d: number;
 	readonly p: number;
 }
 
-/** Multiplications that a processor does while one value of a G is written, tested, squared and summed. */
+/**
+ * The cost, in multiplications, of writing, testing, squaring and summing one value of a per-example gradient
+ * G.
+ */
 const PASSES = 32;
 
 /**
- * Whether the ghost norm costs less than the gradients themselves, in multiplications an example. The
- * sum over positions is formed either way: once with the gradients, or after the norms, in double
- * precision, which takes twice as long. The published rule 2 T^2 < d p compares memory alone.
+ * Whether the ghost norm needs fewer multiplications per example than forming the gradients. Both methods
+ * compute the sum over positions: either along with the gradients, or after the norms in double precision,
+ * which takes twice as long. The published rule 2 T^2 < d p compares only memory.
  */
 export function ghostIsCheaper({ positions, d, p }: KernelSize): boolean {
 	return positions ** 2 * (d + p) + positions * d * p < PASSES * d * p;
 }
 
-/** Roughly how many values a private step keeps for one example. */
+/** Estimates how many values a DP-SGD step keeps per example. */
 export function exampleValues(model: ShapedModel): number {
 	return chainValues(model.layers, inputShapeOf(model));
 }

@@ -10,7 +10,7 @@ export interface ParameterTensor {
 	readonly role: ParameterRole;
 	/** Keras' layouts: [fan-in, units]; [height, width, input channels, filters]; [height, width, channels, 1] of a depthwise convolution. */
 	readonly shape: readonly number[];
-	/** Values that one output depends on, and outputs that one value reaches: the scale of initial values. */
+	/** Fan-in and fan-out, which set the scale of the initial values. */
 	readonly fans: readonly [number, number];
 }
 

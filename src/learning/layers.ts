@@ -8,7 +8,7 @@
  */
 import { z } from "zod";
 
-/** Hard bounds on a description. */
+/** Hard limits on a model description. */
 export const MODEL_LIMITS = {
 	inputs: 1_000_000,
 	units: 65_536,
@@ -18,18 +18,18 @@ export const MODEL_LIMITS = {
 	strides: 16,
 	groups: 4_096,
 	vocabulary: 1_000_000,
-	/** Tokens of one record: the embedding's gradient compares each with each. */
+	/** Tokens per record. The embedding's gradient compares every pair of them. */
 	tokens: 1_024,
 	/** Steps of a recurrent layer, each unrolled into the compiled graph. */
 	recurrentSteps: 256,
-	/** The same over all layers: compiling 256 takes seconds. */
+	/** Unrolled steps across all layers. Compiling 256 takes seconds. */
 	unrolledSteps: 512,
 	layers: 64,
-	/** 1 GB of Float32 parameters, as much as a message may have (network.limits.maximumPayloadMiB). */
+	/** 1 GB of Float32 parameters, the maximum message size (network.limits.maximumPayloadMiB). */
 	parameters: 250_000_000,
 	/** Values between two layers for one example, 64 MB. */
 	activations: 2 ** 24,
-	/** Values that a private step keeps for one example, 512 MB. */
+	/** Values that a DP-SGD step keeps per example, 512 MB. */
 	workingValues: 2 ** 27,
 } as const;
 
@@ -107,12 +107,18 @@ const epsilon = z
 	.max(1)
 	.default(1e-3)
 	.describe("Added to the variance for numerical stability.");
-/** Each vector, or each step of a sequence, to mean 0 and variance 1; then a scale and a bias for each feature. */
+/**
+ * Normalizes each vector, or each step of a sequence, to mean 0 and variance 1, then applies a scale and bias
+ * per feature.
+ */
 const layerNormSchema = z.strictObject({
 	kind: z.literal("layerNorm").describe("Layer normalization of a vector or sequence."),
 	epsilon,
 });
-/** Each group of an image's channels, over all pixels, to mean 0 and variance 1; then a scale and a bias for each channel. */
+/**
+ * Normalizes each group of an image's channels, over all pixels, to mean 0 and variance 1, then applies a
+ * scale and bias per channel.
+ */
 const groupNormSchema = z.strictObject({
 	kind: z.literal("groupNorm").describe("Group normalization of an image."),
 	groups: z
@@ -123,7 +129,10 @@ const groupNormSchema = z.strictObject({
 	epsilon,
 });
 
-/** A row of a table for each of a record's tokens, whole numbers from 0: the first layer of a text model. */
+/**
+ * Looks up a table row for each token of a record. Tokens are integers from 0. This is the first layer of a
+ * text model.
+ */
 const embeddingSchema = z.strictObject({
 	kind: z.literal("embedding").describe("A token embedding."),
 	vocabulary: z

@@ -1,10 +1,10 @@
 /** Floating-point vectors as little-endian bytes: the one form in which they are hashed, stored and exported. */
 import { AlthingError } from "../../crypto/error.ts";
 
-/** Whether this processor has numbers in memory as they are stored, which saves a copy of each vector. */
+/** Whether the host byte order matches the stored one, which saves a copy of each vector. */
 const IS_LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 
-/** 4 bytes for each value. */
+/** Encodes each value as 4 little-endian bytes. */
 export function float32ToBytes(values: Float32Array): Uint8Array {
 	if (IS_LITTLE_ENDIAN) return memoryOf(values).slice();
 	const bytes = new Uint8Array(values.length * 4);
@@ -13,12 +13,12 @@ export function float32ToBytes(values: Float32Array): Uint8Array {
 	return bytes;
 }
 
-/** The same, to be read only: as a rule the memory of the values themselves. */
+/** Like {@link float32ToBytes}, but read-only: the result usually shares memory with `values`. */
 export function float32AsBytes(values: Float32Array): Uint8Array {
 	return IS_LITTLE_ENDIAN ? memoryOf(values) : float32ToBytes(values);
 }
 
-/** @throws AlthingError `learning.invalid_bytes` when the length is no multiple of 4. */
+/** @throws AlthingError `learning.invalid_bytes` when the length is not a multiple of 4. */
 export function float32FromBytes(bytes: Uint8Array): Float32Array {
 	const view = viewOf(bytes, 4);
 	const values = new Float32Array(bytes.length / 4);
@@ -37,7 +37,7 @@ export function float32InBytes(bytes: Uint8Array): Float32Array {
 	return new Float32Array(buffer, byteOffset, length / 4);
 }
 
-/** 8 bytes for each value. */
+/** Encodes each value as 8 little-endian bytes. */
 export function float64ToBytes(values: Float64Array): Uint8Array {
 	if (IS_LITTLE_ENDIAN) return memoryOf(values).slice();
 	const bytes = new Uint8Array(values.length * 8);
@@ -46,7 +46,7 @@ export function float64ToBytes(values: Float64Array): Uint8Array {
 	return bytes;
 }
 
-/** @throws AlthingError `learning.invalid_bytes` when the length is no multiple of 8. */
+/** @throws AlthingError `learning.invalid_bytes` when the length is not a multiple of 8. */
 export function float64FromBytes(bytes: Uint8Array): Float64Array {
 	const view = viewOf(bytes, 8);
 	const values = new Float64Array(bytes.length / 8);

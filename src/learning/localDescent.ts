@@ -28,8 +28,8 @@ export class Descent {
 	readonly #velocity: Float64Array | undefined;
 
 	/**
-	 * @param parameters changed in place by every step
-	 * @throws AlthingError `learning.invalid_argument` for a rule out of range or of another length
+	 * @param parameters updated in place by every step
+	 * @throws AlthingError `learning.invalid_argument` if the rule is out of range or its length does not match
 	 */
 	constructor(rule: DescentRule, parameters: Float32Array) {
 		requireRule(rule, parameters.length);
@@ -38,7 +38,7 @@ export class Descent {
 		this.#velocity = (rule.momentum ?? 0) > 0 ? new Float64Array(parameters.length) : undefined;
 	}
 
-	/** @param sum of gradients; the step is against sum / divisor */
+	/** @param sum the sum of gradients; the step descends along sum / divisor */
 	step(sum: Vector, divisor: number): void {
 		const { learningRate, momentum = 0, proximal, correction, moving } = this.#rule;
 		const parameters = this.#parameters;

@@ -17,7 +17,7 @@ import { Descent, type DescentRule } from "./localDescent.ts";
 import type { Trainer } from "./trainer.ts";
 
 export interface LocalUpdate {
-	/** Local parameters minus those that training started from. */
+	/** The local parameters minus the starting parameters. */
 	readonly delta: Vector;
 	/** Gradient steps taken. */
 	readonly steps: number;
@@ -26,9 +26,9 @@ export interface LocalUpdate {
 export interface LocalTrainingPlan extends DescentRule {
 	/** Passes over the records, >= 1. */
 	readonly epochs: number;
-	/** Records a step, >= 1; the last step of an epoch may have fewer. */
+	/** Records per step, >= 1. The last step of an epoch may have fewer. */
 	readonly batchSize: number;
-	/** Training ends after this many steps, whatever is left of the epochs; >= 1. */
+	/** The maximum number of steps, >= 1, even if epochs remain. */
 	readonly mostSteps?: number;
 }
 
@@ -36,9 +36,9 @@ export interface LocalTrainingPlan extends DescentRule {
 export type TakeBatch = (batch: Batch) => Promise<void>;
 
 /**
- * Mini-batch gradient descent over shuffled epochs. No records: a delta of zeros, no steps.
- * @param start where training starts: the common parameters, or a personal model's
- * @param random source of the shuffles' randomness; the system's generator unless a test seeds it
+ * Runs mini-batch gradient descent over shuffled epochs. With no records, returns a zero delta and no steps.
+ * @param start the starting parameters: those of the global model or of a personal model
+ * @param random the source of randomness for shuffling; the system generator unless a test seeds it
  * @throws AlthingError `learning.invalid_argument`, `learning.not_finite` when training diverges.
  */
 export async function trainLocally(
@@ -62,8 +62,8 @@ export async function trainLocally(
 }
 
 /**
- * The same over batches that come from elsewhere.
- * @param epoch hands on the batches of one epoch, in the order of the steps
+ * Like {@link trainLocally}, but the caller supplies the batches.
+ * @param epoch passes one epoch's batches to `take`, in step order
  * @throws AlthingError `learning.invalid_argument`, `learning.not_finite` when training diverges.
  */
 export async function trainOverEpochs(
@@ -86,7 +86,7 @@ export async function trainOverEpochs(
 	return { delta: difference(parameters, start), steps };
 }
 
-/** One step of `descent`, which moves `parameters`, against the batch's mean gradient. */
+/** Runs one step of `descent` on the batch's mean gradient, which updates `parameters`. */
 export async function plainStep(
 	trainer: Trainer,
 	descent: Descent,
@@ -95,7 +95,7 @@ export async function plainStep(
 ): Promise<void> {
 	const { sum } = await trainer.gradientSum(parameters, batch);
 	descent.step(sum, batch.rows);
-	// One in float32 is an attached trainer's answer, which that gives back itself.
+	// A float32 sum comes from an attached trainer, which releases it itself.
 	if (sum instanceof Float64Array) discard(sum);
 }
 
@@ -110,7 +110,10 @@ export interface PrivateLocalTrainingPlan extends DescentRule {
 	readonly expectedBatchSize: number;
 	/** The Poisson sample of this step: row numbers of the data, each record independently with the accounted rate. */
 	sampleRows(step: number): Uint32Array;
-	/** Adds this step's accounted noise to the clipped sum, in place, and does not keep it; called for empty samples too. */
+	/**
+	 * Adds this step's accounted noise to the clipped sum in place, without retaining it. Also called for empty
+	 * samples.
+	 */
 	addNoise(sum: Float64Array, step: number): void;
 }
 
@@ -132,7 +135,7 @@ export async function trainLocallyInPrivate(
 	for (let step = 0; step < plan.steps; step++) {
 		const batch = takeRows(data, plan.sampleRows(step));
 		const clipped = await trainer.clippedGradientSum(parameters, batch, plan.clipping);
-		// Noise is on a finer grid than float32 has.
+		// The noise grid is finer than float32 precision.
 		const sum = inDoubles(clipped.sum);
 		plan.addNoise(sum, step);
 		descent.step(sum, plan.expectedBatchSize);
@@ -150,7 +153,7 @@ export function difference(parameters: Float32Array, start: Float32Array): Float
 	throw diverged();
 }
 
-/** The error of training that has left the finite numbers. */
+/** Returns the error for training that has diverged to non-finite values. */
 export function diverged(): AlthingError {
 	return new AlthingError("learning.not_finite", "Local training diverged: lower the local learning rate.");
 }
@@ -166,7 +169,7 @@ export function shuffledRows(count: number, random: (length: number) => Uint8Arr
 }
 
 function uniformBelow(bound: number, random: (length: number) => Uint8Array): number {
-	// Values at or above the largest multiple of the bound would favour the small remainders.
+	// Values at or above the largest multiple of the bound would favor small remainders.
 	const limit = 2 ** 32 - (2 ** 32 % bound);
 	for (;;) {
 		const bytes = random(4);

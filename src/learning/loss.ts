@@ -37,7 +37,7 @@ export function exampleScore(task: Task, logits: Float32Array, label: number): n
 	return Number.isNaN(distance) ? 0 : Math.max(0, 1 - distance);
 }
 
-/** Whether the most likely class is the label; false for regression, where nothing is right or wrong. */
+/** Whether the most likely class is the label. Always false for regression. */
 export function isCorrect(task: Task, logits: Float32Array, label: number): boolean {
 	switch (task) {
 		case "regression":

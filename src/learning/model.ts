@@ -18,7 +18,7 @@ import { type ActivationFunction, type Layer, layerSchema, MODEL_LIMITS } from "
 import { float32AsBytes } from "./littleEndian.ts";
 import { type ShapedModel, shapesOf, sizeOf } from "./shapes.ts";
 
-/** Parameters of a network that another process computes, in their order: names and shapes. */
+/** The names and shapes, in order, of the parameters of a network that runs in another process. */
 export const tensorsSchema = z
 	.array(z.tuple([z.string().min(1).max(256), z.array(z.int().min(1)).max(8)]))
 	.min(1)
@@ -159,13 +159,13 @@ export interface ParameterSlot {
 	readonly role: ParameterRole;
 	/** See {@link parameterTensors}. */
 	readonly shape: readonly number[];
-	/** Values that one output depends on, and outputs that one value reaches. */
+	/** Fan-in and fan-out. */
 	readonly fans: readonly [number, number];
 	readonly offset: number;
 	readonly length: number;
 }
 
-/** The tensors of the flat parameter vector in order: layer after layer, each its kernel before its bias. */
+/** Returns the tensors of the flat parameter vector, layer by layer, with each kernel before its bias. */
 export function parameterLayout(model: ShapedModel): ParameterSlot[] {
 	if (model.tensors !== undefined) return tensorSlots(model.tensors);
 	const shapes = shapesOf(model);
@@ -271,7 +271,7 @@ export function initialParameters(model: Model, seed: Uint8Array): Float32Array 
 		const words = new Uint32Array(slot.length);
 		addMask(words, hashFields("althing/model/initialization/v1", seed, slot.name));
 		for (let i = 0; i < words.length; i++) {
-			// The top 24 bits, centred in their cell: u in (0, 1), symmetric about 1/2, exact in a double.
+			// The top 24 bits, centered in their cell: u is in (0, 1), symmetric about 1/2, and exact in a double.
 			const u = ((words[i]! >>> 8) + 0.5) / 2 ** 24;
 			parameters[slot.offset + i] = scale * (2 * u - 1);
 		}

@@ -16,32 +16,43 @@ export interface OptimizerSettings {
 	readonly learningRate: number;
 	/** Decay of the velocity, in [0, 1); 0 is plain gradient descent. beta1 of the adaptive rules. */
 	readonly momentum: number;
-	/** Scale each coordinate by the root of its squares; absent for gradient descent. */
+	/** Scales each coordinate by the root of its accumulated squared gradients. Absent for gradient descent. */
 	readonly adaptive?: AdaptiveRule;
 }
 
-/** How the squares of a coordinate's gradients are kept. */
+/** The rule for accumulating each coordinate's squared gradients. */
 interface AdaptiveRule {
 	/**
-	 * - `adam`: their decaying mean (Kingma, Ba 2015);
-	 * - `yogi`: moves towards the new square by a share of that square, so it shrinks slowly (Zaheer et al. 2018);
-	 * - `adagrad`: their sum (Duchi et al. 2011).
-	 * As common optimizers of federated averaging: Reddi et al. 2021, arXiv:2003.00295.
+	 * - `adam`: an exponential moving average (Kingma, Ba 2015).
+	 * - `yogi`: moves toward the new square by a fraction of that square, so it shrinks slowly (Zaheer et al.
+	 *   2018).
+	 * - `adagrad`: the sum (Duchi et al. 2011).
+	 *
+	 * For their use as global optimizers in federated averaging, see Reddi et al. 2021, arXiv:2003.00295.
 	 */
 	readonly rule: "adam" | "yogi" | "adagrad";
-	/** beta2 of adam and yogi, in (0, 1); adagrad forgets nothing and does not look at it. */
+	/** beta2 of adam and yogi, in (0, 1). Adagrad has no decay and ignores it. */
 	readonly secondMomentDecay: number;
-	/** Added to the root, > 0. Noise keeps the root from 0, so small values change nothing in private training. */
+	/**
+	 * Added to the root, > 0. Noise keeps the root away from 0, so small values have no effect with
+	 * differential privacy.
+	 */
 	readonly epsilon: number;
 }
 
-/** Moments are float32, as in every training framework: half of what a member fetches that was away. */
+/**
+ * Moments are float32, as in other training frameworks. This halves the data that a returning member must
+ * fetch.
+ */
 export interface OptimizerState {
 	/** Steps taken. */
 	readonly step: number;
-	/** Velocity, or with an adaptive rule the mean gradient, one value a parameter; empty without momentum. */
+	/**
+	 * The velocity or, with an adaptive rule, the mean gradient. One value per parameter; empty without
+	 * momentum.
+	 */
 	readonly velocity: Float32Array;
-	/** Squares as the adaptive rule keeps them, one value a parameter. */
+	/** The adaptive rule's accumulated squared gradients, one value per parameter. */
 	readonly squares?: Float32Array;
 }
 
@@ -180,8 +191,8 @@ export function encodeOptimizerState(state: OptimizerState): Uint8Array {
 }
 
 /**
- * The same in parts, in their order: canonical CBOR of `step`, `squares` if there are any, and `velocity`, of which the
- * moments are not copied.
+ * Returns the bytes of {@link encodeOptimizerState} in parts, without copying the moments: canonical CBOR of
+ * `step`, `squares` if present, and `velocity`.
  */
 export function optimizerStateParts({ step, velocity, squares }: OptimizerState): Uint8Array[] {
 	const entries = squares === undefined ? { velocity } : { squares, velocity };

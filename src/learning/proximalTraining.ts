@@ -1,6 +1,6 @@
 /**
- * Local training of pFedMe (Dinh et al. 2020, arXiv:2006.08848, algorithm 1): every local step finds a
- * personal model near the shared one, and moves the shared one towards it.
+ * Local training for pFedMe (Dinh et al. 2020, arXiv:2006.08848, algorithm 1). Each local step finds a
+ * personal model near the shared one and moves the shared model toward it.
  */
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
@@ -17,9 +17,12 @@ import {
 import type { Trainer } from "./trainer.ts";
 
 export interface ProximalPlan extends Pick<LocalTrainingPlan, "epochs" | "batchSize" | "learningRate"> {
-	/** lambda, > 0; learningRate x lambda at most 1, or the shared model would step over the personal ones. */
+	/**
+	 * lambda, > 0. learningRate x lambda must be at most 1, or the shared model would overshoot the personal
+	 * ones.
+	 */
 	readonly weight: number;
-	/** Gradient steps towards a personal model, >= 1, of this size. */
+	/** The number of gradient steps toward a personal model, >= 1. Each has size `innerLearningRate`. */
 	readonly innerSteps: number;
 	readonly innerLearningRate: number;
 }

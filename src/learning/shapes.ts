@@ -68,12 +68,12 @@ export function dropoutSizes(model: ShapedModel): number[] {
 
 /** The placement of windows on an image. */
 export interface Windows {
-	/** Window side: height, width. */
+	/** The window's height and width. */
 	readonly size: readonly [number, number];
 	readonly strides: readonly [number, number];
-	/** Windows down and across. */
+	/** The number of windows vertically and horizontally. */
 	readonly count: readonly [number, number];
-	/** Rows above, columns left, rows below, columns right of the image that windows reach. */
+	/** How far the windows extend beyond the image: top, left, bottom, right. */
 	readonly padding: readonly [number, number, number, number];
 }
 

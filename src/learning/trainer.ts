@@ -20,7 +20,7 @@ import { addTo } from "./vectors/passes.ts";
 export type { Batch } from "./batch.ts";
 
 export interface GradientSum {
-	/** In the order of the flat parameter vector. In double precision it is the caller's own. */
+	/** The sum, in the order of the flat parameter vector. If it is in double precision, the caller owns it. */
 	readonly sum: Vector;
 	/** The unclipped loss over examples with a finite loss. It is a local diagnostic and is not private. */
 	readonly lossSum: number;
@@ -29,14 +29,20 @@ export interface GradientSum {
 }
 
 export interface ClippedGradientSum extends GradientSum {
-	/** Examples whose gradient was no longer than the clipping norm (in every layer, if clipped per layer). Not private. */
+	/**
+	 * The number of examples whose gradient was within the clipping norm (in every layer, with per-layer
+	 * clipping). Not differentially private.
+	 */
 	readonly withinNorm: number;
 }
 
 export interface Evaluation {
-	/** Each example's loss counts at most the bound given; a loss that is not a number counts as the bound. */
+	/** The sum of the losses, each capped at the given bound. A NaN loss counts as the bound. */
 	readonly lossSum: number;
-	/** Examples classified correctly; for regression the sum of how near the answers are: see exampleScore. */
+	/**
+	 * The number of correctly classified examples or, for regression, the sum of their closeness scores (see
+	 * exampleScore).
+	 */
 	readonly correct: number;
 	readonly examples: number;
 }
@@ -47,15 +53,18 @@ export interface Trainer {
 	/** The runtime's name. */
 	readonly backend: string;
 	/**
-	 * Sum over the examples of their clipped gradients. An example whose gradient is not finite counts
-	 * as zero, so one bad record moves the sum by at most the clipping norm like any other.
+	 * Returns the sum of the clipped per-example gradients. A non-finite gradient counts as zero, so a bad
+	 * record, like any other, changes the sum by at most the clipping norm.
 	 * @throws AlthingError `learning.invalid_argument` for a clipping that does not fit the model,
-	 *   `learning.invalid_batch`, `learning.not_finite` when the parameters are not.
+	 *   `learning.invalid_batch`, or `learning.not_finite` for non-finite parameters.
 	 */
 	clippedGradientSum(parameters: Float32Array, batch: Batch, clipping: Clipping): Promise<ClippedGradientSum>;
 	/** Sum over the examples of the gradient. @throws AlthingError `learning.not_finite` when it is not finite. */
 	gradientSum(parameters: Float32Array, batch: Batch): Promise<GradientSum>;
-	/** Loss, each example's bounded by `lossBound` (> 0), and correct answers. */
+	/**
+	 * Returns the total loss, with each example's capped at `lossBound` (> 0), and the number of correct
+	 * predictions.
+	 */
 	evaluate(parameters: Float32Array, batch: Batch, lossBound: number): Promise<Evaluation>;
 	/** Predictions for rows x inputs features: values, probabilities of class 1, or of each class. */
 	predict(parameters: Float32Array, features: Float32Array): Promise<Float32Array>;
@@ -69,7 +78,7 @@ export interface TrainerOptions {
 	readonly model: Model;
 	/** Default `onnx`. */
 	readonly backend?: BackendName;
-	/** CPU threads within one graph of the onnx backend; gradients of an embedding take one. Default 1. */
+	/** CPU threads per graph in the onnx backend. Embedding gradients always use one. Default 1. */
 	readonly threads?: number;
 }
 
@@ -102,7 +111,7 @@ function elsewhere(count: number): Trainer {
 	};
 }
 
-/** Loads a runtime only when it is asked for: neither costs start-up time, or stops the node, unless used. */
+/** Loads a runtime on demand, so that an unused one neither slows startup nor stops the node. */
 async function createBackend(model: Model, { backend = "onnx", threads }: TrainerOptions): Promise<Backend> {
 	try {
 		if (backend === "tfjs") return await (await import("./engine/tfjsBackend.ts")).createTfjsBackend(model);
@@ -301,7 +310,7 @@ class BatchedTrainer implements Trainer {
 			};
 			take(outputs, { start, rows, forEachRow });
 			for (const used of [outputs.logits, ...outputs.gradients, ...dropoutMasks]) discard(used);
-			// Without padding they are the caller's.
+			// Unpadded features belong to the caller.
 			if (rows < size) discard(features);
 		}
 	}
@@ -321,7 +330,7 @@ class BatchedTrainer implements Trainer {
 interface Chunk {
 	readonly start: number;
 	readonly rows: number;
-	/** @param visit is given logits that the next row overwrites */
+	/** @param visit receives logits that the next row overwrites */
 	forEachRow(visit: (logits: Float32Array, label: number) => void): void;
 }
 

@@ -1,12 +1,13 @@
 /**
- * Reads each value of a document as the type that the schema has at its place. YAML alone guesses types from spelling,
- * so the code `01` becomes 1, and `"20"` is no number of rounds. Only a spelling with exactly one meaning is changed.
+ * Reads each value of a document as the type that the schema expects there. YAML infers types from spelling,
+ * so the code `01` would become 1 and `"20"` would not be a valid number of rounds. Only unambiguous
+ * spellings are converted.
  */
 import { type Document, isAlias, isMap, isNode, isScalar, isSeq, type Scalar, type YAMLMap } from "yaml";
 import { isMergeKey, YamlSyntaxError } from "./parse.ts";
 import { accepts, type Form, formsOf, keysOf, keywordsOf, type Schema, schemasUnder } from "./schemaForms.ts";
 
-/** No commas: `1,500` has two meanings. */
+/** Commas are not allowed, because `1,500` is ambiguous. */
 const NUMBER = /^[+-]?(?:\d+(?:_\d{3})*(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 const TRUTH_VALUES = new Map([
 	...["true", "yes", "on"].map((word) => [word, true] as const),
@@ -45,7 +46,7 @@ class SchemaWalk {
 			const name = textOf(key);
 			if (name === undefined || !isScalar(key)) continue;
 			const meant = keywordFor(name, keys) ?? name;
-			// A key in two spellings stays unknown in one of them, so that neither value is lost in silence.
+			// If a key appears in two spellings, one stays unknown, so that neither value is silently lost.
 			if (!written.has(meant)) key.value = meant;
 			written.add(meant);
 			this.visit(value, schemasUnder(forms, key.value as string));
@@ -121,7 +122,10 @@ function withoutCurlyQuotes(text: string, { range }: Scalar): string {
 	return double ?? single ?? text;
 }
 
-/** The one keyword that a text spells, whatever its capitals, width, word separators and final period. */
+/**
+ * Returns the single keyword that a text matches, ignoring case, character width, word separators and a final
+ * period.
+ */
 function keywordFor(text: string, keywords: readonly string[]): string | undefined {
 	if (keywords.includes(text)) return text;
 	const letters = lettersOf(text);

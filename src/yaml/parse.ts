@@ -14,11 +14,11 @@ import {
 	Parser,
 } from "yaml";
 
-/** Levels of mappings and lists inside each other, with aliases resolved. */
+/** The maximum nesting depth of mappings and lists, with aliases resolved. */
 export const MAX_DEPTH = 64;
-/** The library searches all earlier anchors and aliases for each alias. */
+/** Aliases are limited because the library searches all earlier anchors and aliases for each one. */
 export const MAX_ALIASES = 2000;
-/** Keys and values of a document, with aliases resolved. */
+/** The maximum number of keys and values in a document, with aliases resolved. */
 const MAX_VALUES = 1_000_000;
 
 const TOO_DEEP = `Mappings and lists are nested more than ${MAX_DEPTH} levels deep, which is the limit.`;

@@ -2,7 +2,7 @@
 import { type Document, isMap, isNode, isScalar } from "yaml";
 import { type Issue, keyOf } from "./issues.ts";
 
-/** One thing that is wrong with a document. */
+/** A problem in a document, with its location. */
 export interface LocatedIssue {
 	/** UTF-16 code units from the start of the text. */
 	readonly offset: number;

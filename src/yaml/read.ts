@@ -18,7 +18,7 @@ import { repairedTexts, withNewlines } from "./typing.ts";
 /** For files whose content is checked later. */
 export const ANY_MAPPING = z.looseObject({}, "The file must hold a mapping of keys to values.");
 
-/** One thing that is wrong with a file. Line and column count from 1. */
+/** A problem in a file. Line and column are 1-based. */
 export interface YamlProblem {
 	readonly line: number;
 	readonly column: number;
@@ -30,16 +30,16 @@ export interface YamlProblem {
 export interface YamlContent<T> {
 	/** The schema's output, with defaults filled in. */
 	readonly data: T;
-	/** The schema's input: only what the file has. */
+	/** The schema's input: only the values written in the file. */
 	readonly written: unknown;
-	/** With comments, for writing the file again. */
+	/** The parsed document, including comments, for rewriting the file. */
 	readonly document: Document;
 }
 
 interface Rejection {
 	readonly text: string;
 	readonly isSyntax: boolean;
-	/** How many problems there are; `issues` has the first ones. */
+	/** The total number of problems. `issues` holds the first ones. */
 	readonly count: number;
 	readonly issues: readonly LocatedIssue[];
 }

@@ -1,4 +1,4 @@
-/** The forms that a zod schema accepts at one place of a document. */
+/** The forms that a zod schema accepts at a given position in a document. */
 import type { z } from "zod";
 
 export type Schema = z.core.$ZodType;
@@ -65,7 +65,7 @@ export function keywordsOf(forms: readonly Form[]): string[] {
 	return [...new Set(values)];
 }
 
-/** Whether some form takes values of a type, such as any number or only the literal 2. */
+/** Whether any form accepts values of a type, such as any number or only the literal 2. */
 export function accepts(forms: readonly Form[], type: "number" | "boolean"): boolean {
 	return forms.some(
 		(form) => form.type === type || listedValuesOf(form).some((value) => typeof value === type),

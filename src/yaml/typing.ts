@@ -1,4 +1,7 @@
-/** Repairs of what editors, chats and word processors do to YAML. Every repair keeps the line numbers. */
+/**
+ * Repairs the damage that editors, chat apps and word processors do to YAML. Every repair preserves line
+ * numbers.
+ */
 
 const FENCED = /^(\s*)(?:```|~~~)[\w-]*[ \t]*(\n[\s\S]*\n)[ \t]*(?:```|~~~)\s*$/;
 const ZERO_WIDTH = "\\u200b\\u2060\\ufeff";
@@ -14,14 +17,18 @@ const IS_OTHER_SPACE = new RegExp(`[${OTHER_SPACES}]`, "gu");
 const KEY_WITHOUT_SPACE = /^([ \t]*[A-Za-z][\w-]*):(?=[^\s/:\\])/;
 const USUAL_TAB_WIDTHS = [2, 4, 8];
 
-/** All kinds of line ends as `\n`. YAML has the same rule, but the library does not know a lone `\r`. */
+/**
+ * Normalizes all line endings to `\n`. YAML has the same rule, but the library does not recognize a lone
+ * `\r`.
+ */
 export function withNewlines(text: string): string {
 	return text.replace(/\r\n?/g, "\n");
 }
 
 /**
- * The texts that a rejected file may have meant: without a Markdown fence, with plain spaces around the syntax, with a
- * space after each key. A tab in the indentation has no known width, so there is one text for each likely width.
+ * Returns candidate repairs of a rejected file: without a Markdown fence, with plain spaces around the
+ * syntax, and with a space after each key. The width of an indentation tab is unknown, so there is one
+ * candidate per likely width.
  */
 export function repairedTexts(text: string): string[] {
 	const lines = text
@@ -40,7 +47,7 @@ function tabWidths(indentations: readonly string[]): number[] {
 	return [...new Set([...USUAL_TAB_WIDTHS, ...used])];
 }
 
-/** Spaces between two words belong to a value and stay as they are. */
+/** Normalizes spaces around the syntax. Spaces between two words belong to a value and are preserved. */
 function withPlainSpaces(line: string): string {
 	return line.replace(SPACE_IN_SYNTAX, (match: string, spaces: string | undefined, at: number) => {
 		if (spaces === undefined) return match;

@@ -6,10 +6,12 @@ import { seededRandomForTests } from "../../data/testnetPartition.ts";
 import { syntheticRecords } from "../simulation/syntheticRecords.ts";
 
 /**
- * Every class has a prototype, and its records are drawn towards it: numbers by a share of the way, other values by
- * taking the prototype's with that probability. Labels by a linear rule would put most records next to a boundary,
- * where training under noise loses several times what it does on real records.
- * @returns the records for a separation in [0, 1], from classes that are alike to classes that are their prototypes
+ * Generates clustered records. Each class has a prototype, and its records are pulled toward it: numbers move
+ * a fraction of the distance, and other values take the prototype's value with that probability. Labels from
+ * a linear rule would put most records near a boundary, where noisy training loses several times more than it
+ * does on real records.
+ * @returns a function from a separation in [0, 1] to records; at 0 the classes are indistinguishable, and at
+ *   1 they equal their prototypes
  * @throws AlthingError `analysis.no_synthetic_records`
  */
 export function clusters(description: DatasetSchema, rows: number): (separation: number) => Dataset {

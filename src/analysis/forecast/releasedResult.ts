@@ -68,7 +68,10 @@ function siteNoise(spec: SimulatedJob, who: Participation): number {
 	);
 }
 
-/** The final evaluation sums right and wrong answers. At worst that is like a score and a count with half the variance. */
+/**
+ * The final evaluation sums correct and incorrect predictions. At worst, that is equivalent to a score and a
+ * count with half the variance.
+ */
 function finalNoise({ sigmaLocal, scale }: FinalEvaluationPlan): number {
 	return sigmaLocal / scale / Math.SQRT2;
 }

@@ -27,7 +27,7 @@ export interface Table {
 	readonly title: string;
 	readonly headers: readonly string[];
 	readonly rows: readonly (readonly string[])[];
-	/** Left out on a terminal. */
+	/** Whether to omit this in terminal output. */
 	readonly isDetail?: boolean;
 }
 

@@ -3,8 +3,8 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { logBinomialLowerTail } from "./binomial.ts";
 
 /**
- * The upper bound p: k or fewer successes out of n have probability `significance` at p, so the
- * true probability exceeds it with probability at most `significance`.
+ * Returns the upper bound p at which k or fewer successes out of n have probability `significance`. The true
+ * probability exceeds the bound with probability at most `significance`.
  * @param k successes, an integer in [0, n]
  * @param n trials, an integer >= 1
  * @param significance in (0, 1)
@@ -17,7 +17,8 @@ export function clopperPearsonUpper(k: number, n: number, significance: number):
 	requireSignificance(significance);
 	if (k === n) return 1;
 	const logSignificance = Math.log(significance);
-	// The tail falls as the odds rise; +-750 are probabilities next to the ends of the doubles.
+	// The tail decreases as the odds increase. Log odds of +-750 give probabilities at the limits of double
+	// precision.
 	let inside = -750;
 	let outside = 750;
 	for (let i = 0; i < 80; i++) {

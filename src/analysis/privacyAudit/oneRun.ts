@@ -31,8 +31,8 @@ export function oneRunPValue(guesses: Guesses, epsilon: number, delta: number): 
 	const { canaries, guesses: total, correct } = guesses;
 	const beta = Math.exp(logBinomialUpperTail(correct, total, epsilon));
 	if (delta === 0 || correct === 0) return beta;
-	// The masses below v, added downwards: their running mean falls for good once a mass is below it,
-	// because the masses rise to the mode and fall from there.
+	// Add the masses below v in descending order. They rise to the mode and then fall, so their running mean
+	// keeps falling once a mass is below it.
 	let sum = 0;
 	let largest = 0;
 	let logMass = logBinomialMass(correct - 1, total, epsilon);

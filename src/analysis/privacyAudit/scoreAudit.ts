@@ -62,8 +62,8 @@ export interface ScoreAudit {
 const GUESSED_SHARES = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5] as const;
 
 /**
- * Both bounds, together wrong with probability at most `significance`.
- * @param claim what is audited
+ * Returns both bounds, which hold jointly except with probability at most `significance`.
+ * @param claim the claim under audit
  * @param significance in (0, 1)
  * @throws AlthingError `audit.bad_argument`
  */

@@ -65,7 +65,10 @@ export interface TrainingAudit extends ScoreAudit {
 	readonly violated: boolean;
 }
 
-/** Thresholds on log-likelihood ratios: 0 separates best, the others see noise missing in the tails. */
+/**
+ * Thresholds on the log-likelihood ratio. Zero separates best, and the others detect missing noise in the
+ * tails.
+ */
 const THRESHOLDS = [-2, 0, 2, 4] as const;
 
 /**

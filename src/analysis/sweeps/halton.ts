@@ -2,7 +2,7 @@
 import { shuffledRows } from "../simulation/partition.ts";
 
 const BASES = [2, 3, 5, 7, 11, 13];
-/** Digits are taken down to this place value. */
+/** The smallest place value for which digits are generated. */
 const RESOLUTION = 2 ** -24;
 
 /**

@@ -1,6 +1,7 @@
 /**
- * Sobol indices of a function with noise in its values, read off a polynomial chaos expansion (Sudret 2008). Every value
- * counts towards every index. Pick-and-freeze estimators need many times the trials when noise is a large share.
+ * Sobol indices of a noisy function, computed from a polynomial chaos expansion (Sudret 2008). Every value
+ * contributes to every index. Pick-and-freeze estimators need many times more trials when noise is a large
+ * share of the variance.
  */
 import { bootstrap, percentileInterval } from "./bootstrap.ts";
 import { leastSquares, selectTerms, type Term } from "./polynomialChaos.ts";
@@ -8,7 +9,7 @@ import { leastSquares, selectTerms, type Term } from "./polynomialChaos.ts";
 /** A share of the total variance, in [0, 1]. */
 export interface Share {
 	readonly estimate: number;
-	/** 95 %, by bootstrap over the points, with the terms as they were selected. */
+	/** A 95% bootstrap interval over the points, with the selected terms held fixed. */
 	readonly interval: readonly [low: number, high: number];
 }
 

@@ -6,8 +6,8 @@ import { count, digest, label } from "./facts.ts";
 const note = z.string();
 
 /**
- * `split_view`: two roots for one size, or two sets of keys. `rollback`: the log is shorter than it was.
- * `fork`: it is longer, and does not begin with what it was.
+ * `split_view`: two roots for one size, or two sets of keys. `rollback`: the log has become shorter. `fork`:
+ * the log is longer but does not extend its earlier state.
  */
 export const alarmReason = z.enum(["split_view", "rollback", "fork"]);
 

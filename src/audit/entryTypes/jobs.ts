@@ -61,7 +61,7 @@ export const jobEntries = {
 		.describe("A job ended on this node."),
 	"release.made": z
 		.object({
-			/** A round's result goes to the job's participants, the others to the actor. */
+			/** A round's result goes to the job's participants. Other results go to the actor. */
 			kind: z.enum(["round", "query", "tuning"]),
 			round: count.optional(),
 			/** Organizations whose contributions are in it. */

@@ -1,4 +1,6 @@
-/** The right edge of an RFC 6962 tree: all that is needed to add leaves and know the root, in log2(size) hashes. */
+/**
+ * The right edge of an RFC 6962 tree. Its log2(size) hashes are enough to append leaves and compute the root.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { nodeHash } from "../../../crypto/primitives/merkle.ts";

@@ -48,7 +48,7 @@ function audits(attacker: "sums" | "model"): Check["cases"] {
 			const recent = log
 				.all("observed.attack", dataset)
 				.filter(({ time, facts }) => facts.attacker === attacker && log.daysSince(time) <= AUDIT_VALID_DAYS);
-			// Trying again until an attack fails must not pass.
+			// A violation takes precedence, so that repeating the attack until it fails cannot pass the check.
 			const audit = recent.find(({ facts }) => facts.violated) ?? recent.findLast(hasPower) ?? recent.at(-1);
 			if (audit === undefined)
 				return unknown(dataset, `run \`althing privacy audit --attacker ${attacker}\``);

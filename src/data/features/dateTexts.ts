@@ -25,16 +25,17 @@ const END = "(?=$|[T ]|:\\d\\d:)";
 const NUMERIC = new RegExp(`^(\\d{1,4})([./-])(\\d{1,2})\\2(\\d{1,4})${END}`);
 const MONTH_BETWEEN = new RegExp(`^(\\d{1,4})[ ./-]{0,2}([A-Za-z]{3,9})[ .,/-]{0,2}(\\d{1,4})${END}`);
 const MONTH_FIRST = new RegExp(`^([A-Za-z]{3,9})[ ./-]{1,2}(\\d{1,2})[ ,/-]{1,2}(\\d{1,4})${END}`);
-/** Programs add `.0` to whole numbers in a column with gaps. */
+/** Programs append `.0` to integers in a column with missing values. */
 const EIGHT_DIGITS = new RegExp(`^(\\d{8})(?:\\.0)?${END}`);
 /** Years of eight-digit dates. None starts like a month, so `YYYYMMDD` fits no other order. */
 const LIKELY_YEAR = /^(?:18|19|20|21)\d\d$/;
 
 /**
- * Splits a date into its parts. A date that starts with a four-digit year or a month's name needs no order.
- * @param text without surrounding blanks
- * @param order undefined where it is unknown: dates with dots or a month's name are then day first, and others are not read
- * @returns undefined for a text that is no date of the calendar in this order
+ * Splits a date into its parts. A date that starts with a four-digit year or a month name needs no order.
+ * @param text without surrounding whitespace
+ * @param order undefined if unknown; dates with dots or a month name are then read day first, and others are
+ *   not read
+ * @returns undefined if the text is not a valid calendar date in this order
  */
 export function dateParts(text: string, order?: DateOrder): DateParts | undefined {
 	const numeric = NUMERIC.exec(text);
@@ -93,9 +94,10 @@ function dayNumber(year: number, { month, day }: DateParts): number | undefined 
 }
 
 /**
- * Counts the days from 1970-01-01 to a date. A two-digit year gets the century that puts the date within the bounds.
- * @param bounds first and last day, counted the same way
- * @returns undefined where no century does, or more than one
+ * Returns the days from 1970-01-01 to a date. A two-digit year gets the century that puts the date within the
+ * bounds.
+ * @param bounds the first and last day, counted the same way
+ * @returns undefined unless exactly one century fits
  */
 export function dayWithin(parts: DateParts, [first, last]: readonly [number, number]): number | undefined {
 	if (parts.hasCentury) return dayNumber(parts.year, parts);

@@ -17,7 +17,7 @@ export type Bounds = readonly [number, number];
 
 const isoDate = z.iso.date("must be a date such as 1980-12-31");
 
-/** Days from 1970-01-01 to a date as 1980-12-31. */
+/** Returns the days from 1970-01-01 to an ISO date such as 1980-12-31. */
 export function dayOf(date: string): number {
 	return Date.parse(`${date}T00:00:00Z`) / 86_400_000;
 }

@@ -186,7 +186,7 @@ function wrongColumns(
 	);
 }
 
-/** Whether two names are the same but for case, marks, blanks and units. */
+/** Whether two names are equal apart from case, marks, whitespace and units. */
 function alike(name: string, other: string): boolean {
 	const [one, two] = [name, other].map((text) =>
 		text

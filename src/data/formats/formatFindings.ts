@@ -15,7 +15,7 @@ export interface FormatFinding {
 	readonly records: RecordTally;
 }
 
-/** Whether a finding keeps the source from being read. The others are warnings. */
+/** Whether a finding prevents the source from being read. Other findings are warnings. */
 export function isRefusal({ kind }: Pick<FormatFinding, "kind">): boolean {
 	return REFUSALS.some((refusal) => refusal === kind);
 }
@@ -84,10 +84,10 @@ function remedyOf({ key, kind }: FormatFinding): string {
 }
 
 /**
- * Words the findings of a source.
+ * Turns a source's findings into messages.
  * @returns warnings about readings that the operator should check
- * @throws AlthingError `data.ambiguous_numbers`, `data.ambiguous_dates`, or `data.not_numeric` for cells that contradict
- *   their column's format
+ * @throws AlthingError `data.ambiguous_numbers`, `data.ambiguous_dates`, or `data.not_numeric` for cells that
+ *   contradict their column's format
  */
 export async function reportFindings(
 	source: string,

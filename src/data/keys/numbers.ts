@@ -18,7 +18,7 @@ export function restoredInteger(text: string): string | undefined {
 	return scientific === null ? text : fromScientific(scientific);
 }
 
-/** From 2^53 on, doubles skip the odd integers, so an even one may stand for its neighbor. */
+/** From 2^53 on, doubles skip the odd integers, so an even one may be a rounded neighbor. */
 function isRoundedDouble(digits: string): boolean {
 	return digits.length === PLAIN_DOUBLE_DIGITS && BigInt(digits) >= 2n ** 53n && BigInt(digits) % 2n === 0n;
 }
@@ -27,7 +27,7 @@ function fromScientific([text, sign, first, decimals = "", letter, plus, power]:
 	| string
 	| undefined {
 	const exponent = Number(power);
-	// `1E5` is a code, and `1.2345E+02` is no integer.
+	// `1E5` is a code, and `1.2345E+02` is not an integer.
 	if ((plus === "" && decimals === "") || /[1-9]/.test(decimals.slice(exponent))) return text;
 	const integer = `${sign}${first}${decimals.slice(0, exponent).padEnd(exponent, "0")}`;
 	// Spreadsheets round in this notation. R (`1e+05`) and Java (`1.234E7`) only leave out zeros.

@@ -28,7 +28,7 @@ export type SplitKind = "occurrences" | "cells" | "raw" | "scaled";
 
 export interface Split {
 	readonly kind: SplitKind;
-	/** The dataset's secret 32-byte key. */
+	/** The dataset's secret 32-byte split key. */
 	readonly key: Uint8Array;
 	readonly heldOutFraction: number;
 }

@@ -24,7 +24,10 @@ export interface SurveyedSplit {
 	readonly repeatedRows: number;
 	/** Equal for the same rows in any file format, order and schema. */
 	readonly fingerprint: number;
-	/** Under one key, equal only if removing a row takes it out of the same part in both datasets. */
+	/**
+	 * Under the same key, two datasets have equal values only if removing a row takes it out of the same part
+	 * in both.
+	 */
 	readonly assignment: string;
 }
 

@@ -45,7 +45,7 @@ export function sharedCoordinates(selection: {
 	return chosen;
 }
 
-/** The values at some coordinates. */
+/** Returns the values at the given coordinates. */
 export function gatherCoordinates(values: Float64Array, coordinates: Uint32Array): Float64Array {
 	const gathered = new Float64Array(coordinates.length);
 	for (let i = 0; i < gathered.length; i++) gathered[i] = values[coordinates[i]!]!;

@@ -3,13 +3,13 @@ import { exampleValues } from "../gradientCost.ts";
 import type { Model } from "../model.ts";
 
 /**
- * Sizes that batches are padded to. The plan's bound on summation errors rests on chunks of at most
- * 512 rows.
+ * The sizes that batches are padded to. The plan's bound on summation error assumes chunks of at most 512
+ * rows.
  */
 const SIZES = [32, 64, 128, 256, 512] as const;
 /** Chunk sizes for models that are too large for the usual ones. */
 const SMALLER = [16, 8, 4, 2, 1] as const;
-/** Bytes that the values of a chunk's step may take. */
+/** The memory budget for the values of one chunk's step, in bytes. */
 const MEMORY_BYTES = 48 * 2 ** 20;
 
 /**

@@ -4,13 +4,16 @@
  */
 import type { Session } from "./onnxSession.ts";
 
-/** A few models with a few programs and batch sizes each. Every one holds the memory of its step. */
+/**
+ * Enough for a few models with a few programs and batch sizes each. Every cached graph retains the memory of
+ * its step.
+ */
 const CAPACITY = 16;
 
 interface Graph {
 	readonly owner: string;
 	readonly session: Promise<Session>;
-	/** Steps running on it; it is not released under them. */
+	/** The number of steps running on the graph. It is not released while any are running. */
 	running: number;
 	released: boolean;
 }
@@ -25,12 +28,12 @@ export class CompiledGraphs {
 		this.#capacity = capacity;
 	}
 
-	/** A trainer of the model named `owner` begins. */
+	/** Registers a trainer of the model named `owner`. */
 	open(owner: string): void {
 		this.#trainers.set(owner, (this.#trainers.get(owner) ?? 0) + 1);
 	}
 
-	/** A trainer ends; the last one takes the model's graphs with it. */
+	/** Unregisters a trainer. Closing the last one releases the model's graphs. */
 	async close(owner: string): Promise<void> {
 		const left = (this.#trainers.get(owner) ?? 1) - 1;
 		if (left > 0) {
@@ -43,7 +46,7 @@ export class CompiledGraphs {
 		);
 	}
 
-	/** Runs a step on the graph of `owner` named `name`, compiled if it is not there. */
+	/** Runs a step on the graph `name` of `owner`, compiling the graph first if it is not cached. */
 	async use<R>(
 		owner: string,
 		name: string,
@@ -62,7 +65,7 @@ export class CompiledGraphs {
 			}
 			return await step(await graph.session);
 		} catch (error) {
-			// A graph that does not compile must not be remembered.
+			// Do not cache a graph that failed to compile.
 			await graph.session.catch(() => {
 				if (this.#graphs.get(key) === graph) this.#graphs.delete(key);
 			});

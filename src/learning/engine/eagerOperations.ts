@@ -39,8 +39,8 @@ export const eagerOperations: TensorOperations<tf.Tensor> = {
 	sumSteps: (a) => tf.sum(a, 1),
 	sumOverRows: (a) => tf.sum(a, 0),
 	keepFiniteRows: (test, value) => {
-		// Every comparison with NaN is false. Broadcasting the condition by a product costs a tenth of what
-		// tf.where takes to do it (and the WebAssembly kernel for one condition a row gives wrong answers).
+		// Every comparison with NaN is false. Broadcasting the condition by multiplication is ten times cheaper
+		// than letting tf.where do it, and the WebAssembly kernel gives wrong results for one condition per row.
 		const finite = toFloat(tf.lessEqual(test, MAX_FLOAT32));
 		return tf.where(tf.cast(tf.mul(tf.onesLike(value), finite), "bool"), value, tf.zerosLike(value));
 	},
@@ -199,7 +199,7 @@ function maxPool(
 				free = tf.sub(free, here);
 				return tf.reshape(tf.mul(error, here), [-1, 1, ...windows.count]);
 			});
-			// A convolution whose filter number k is one at offset k puts each part back in its place.
+			// A convolution whose k-th filter is 1 at offset k moves each part back to its position.
 			const kernel = tf.reshape(tf.eye(offsets), [...size, 1, offsets]);
 			const spread = convolveTransposed(tf.concat(parts, 1), kernel, windows, [shape[0], shape[1], 1]);
 			return tf.reshape(spread, [-1, shape[2], shape[0], shape[1]]);

@@ -12,13 +12,15 @@ export const FLOAT = 1;
 export const INT64 = 7;
 export const TEXT = 8;
 export const DOUBLE = 11;
-/** The operator set that graphs of ours are written for, unless they take texts: older runtimes read it. */
+/** The operator set of graphs without string inputs, chosen so that older runtimes can load them. */
 export const OPERATOR_SET = 17;
-/** The first one that takes texts apart. */
+/** The first operator set that can split strings. */
 export const TEXT_OPERATOR_SET = 20;
-/** Operators on classes and texts, of every runtime that takes models of scikit-learn. */
+/**
+ * The domain of operators on classes and strings, supported by every runtime that loads scikit-learn models.
+ */
 export const CLASSIC_DOMAIN = "ai.onnx.ml";
-/** ONNX Runtime's own operators: for the graphs of steps, never for exported models. */
+/** ONNX Runtime's own operators, used in training graphs but never in exported models. */
 export const RUNTIME_DOMAIN = "com.microsoft";
 export const BLOCKED_DOMAIN = "com.microsoft.nchwc";
 const OTHER_OPERATOR_SETS = [
@@ -33,7 +35,7 @@ export interface OnnxTensor {
 	readonly dataType: number;
 	/** Little-endian elements. */
 	readonly rawData: Uint8Array;
-	/** Texts in UTF-8, instead of raw data. */
+	/** UTF-8 strings, used instead of raw data. */
 	readonly stringData?: readonly Uint8Array[];
 }
 
@@ -150,7 +152,7 @@ export function floatTensor(name: string, dims: readonly number[], values: Float
 	return { name, dims, dataType: FLOAT, rawData: float32ToBytes(values) };
 }
 
-/** A one-dimensional int64 constant, as axes are given in. */
+/** Returns a one-dimensional int64 constant, the form in which axes are passed. */
 export function integerTensor(name: string, values: readonly number[]): OnnxTensor {
 	const rawData = new Uint8Array(values.length * 8);
 	const view = new DataView(rawData.buffer);
@@ -168,7 +170,7 @@ export function doubleTensor(name: string, values: readonly number[]): OnnxTenso
 	return { name, dims: [values.length], dataType: DOUBLE, rawData };
 }
 
-/** A one-dimensional constant of texts. */
+/** Returns a one-dimensional string constant. */
 export function textTensor(name: string, values: readonly string[]): OnnxTensor {
 	const stringData = values.map((value) => new TextEncoder().encode(value));
 	return { name, dims: [values.length], dataType: TEXT, rawData: new Uint8Array(), stringData };
@@ -183,7 +185,10 @@ export function floatValues(tensor: OnnxTensor): Float32Array {
 	return float32FromBytes(tensor.rawData);
 }
 
-/** Attribute values by name: numbers are integers, arrays integer lists, floats and texts in lists say so. */
+/**
+ * Attribute values by name. Plain numbers are integers and plain arrays are integer lists. Floats and lists
+ * of floats or strings are tagged.
+ */
 export type OnnxAttributes = Readonly<
 	Record<
 		string,
@@ -232,7 +237,7 @@ export function encodeOnnxModel(graph: OnnxGraph): Uint8Array {
 		},
 	});
 	const message = {
-		// The version of the format that came with the operator set.
+		// The IR version that was released with the operator set.
 		irVersion: operatorSet < TEXT_OPERATOR_SET ? 8 : 9,
 		producerName: "althing",
 		opsetImport: [
@@ -301,7 +306,7 @@ interface DecodedGraph {
 	readonly output: readonly DecodedValue[];
 }
 
-/** The error of every ONNX file we cannot read. */
+/** Returns the error for an ONNX file that cannot be read. */
 export function invalidOnnx(problem: string, cause?: unknown): AlthingError {
 	return new AlthingError(
 		"learning.invalid_onnx",

@@ -16,10 +16,10 @@ export async function createSession(file: Uint8Array, threads: number): Promise<
 		intraOpNumThreads: threads,
 		interOpNumThreads: 1,
 		executionMode: "sequential",
-		// Its rewrites turn fast transposes of matrices into slow ones of four axes, and double the time to
-		// compile. Without them the arithmetic is also exactly that which the bounds of clipping assume.
+		// Graph optimization turns fast matrix transposes into slow four-axis ones and doubles compile time.
+		// Disabling it also keeps the arithmetic exactly as the clipping bounds assume.
 		graphOptimizationLevel: "disabled",
-		// A plan of the whole memory in advance takes a third more than reusing blocks, and saves no time.
+		// Planning all memory in advance uses a third more than reusing blocks, and is no faster.
 		enableMemPattern: false,
 		logSeverityLevel: 3,
 	};

@@ -37,9 +37,9 @@ export interface TensorOperations<T> {
 	/** [rows, 1] class numbers to [rows, classes] of 0 and 1. */
 	oneHot(labels: T, classes: number): T;
 
-	/** Sums over the last axis, of this length, which stays with length 1. */
+	/** Sums over the last axis, which has size `length` and is kept with size 1. */
 	sumLast(a: T, length: number): T;
-	/** Sums over the last axis of squares; it stays with length 1. */
+	/** Sums the squares over the last axis, which is kept with length 1. */
 	squaredNorm(a: T, length: number): T;
 	/** Sums over the steps of sequences: [rows, steps, features] to [rows, features]. */
 	sumSteps(a: T, steps: number, features: number): T;
@@ -48,11 +48,11 @@ export interface TensorOperations<T> {
 	/** `value` in the rows where the [rows, 1] `test` is finite, 0 in the others (also where they hold NaN). */
 	keepFiniteRows(test: T, value: T): T;
 
-	/** a b of two matrices, either transposed first. */
+	/** The matrix product a b, with either operand optionally transposed. */
 	matmul(a: T, b: T, transposed?: Transposed): T;
 	/** a^T b of two matrices, accumulated in double precision and rounded once. */
 	wideMatmul(a: T, b: T): T;
-	/** The product of each row's two matrices, [rows, m, k] and [rows, k, n], either transposed first. */
+	/** The batched product of [rows, m, k] and [rows, k, n], with either operand optionally transposed. */
 	batchMatmul(a: T, b: T, transposed?: Transposed): T;
 	/** x weights + bias, the bias added to each row. */
 	affine(x: T, weights: T, bias: T | undefined): T;
@@ -60,32 +60,38 @@ export interface TensorOperations<T> {
 	reshape(a: T, shape: readonly number[]): T;
 	transpose(a: T, permutation: readonly number[]): T;
 	concat(parts: readonly T[], axis: number): T;
-	/** `length` places of one axis from `start`. */
+	/** Selects `length` entries along one axis, starting at `start`. */
 	slice(a: T, axis: number, start: number, length: number): T;
-	/** Zeros around images: rows above, columns left, rows below, columns right. */
+	/** Pads images with zeros: top, left, bottom, right. */
 	padImage(a: T, padding: readonly [number, number, number, number]): T;
 	/** Returns the pixel at one (row, column) offset of every window of padded images. */
 	windowPixels(a: T, windows: Windows, offset: readonly [number, number]): T;
 
 	/** Convolution of images (without kernel flip), kernel [height, width, channels, filters], bias [filters]. */
 	convolve(x: T, kernel: T, bias: T | undefined, convolution: Convolution): T;
-	/** Its transpose: from errors of the output to those of the image. */
+	/** The transpose of `convolve`: maps output errors to input errors. */
 	convolveTransposed(error: T, kernel: T, convolution: Convolution): T;
-	/** The examples' gradients of the kernel, if there is a way without unfolding. */
+	/** Returns the per-example kernel gradients, if the backend can compute them without unfolding. */
 	kernelGradients?(x: T, error: T, convolution: Convolution): KernelGradients<T> | undefined;
 	/** Sums over the pixels of each channel, [rows, channels], if there is a faster way than `sumLast`. */
 	pixelSums?(images: T, channels: number, pixels: number): T | undefined;
 	/** Convolution of each channel with its own filter, kernel [height, width, channels, 1]. */
 	convolveDepthwise(x: T, kernel: T, windows: Windows, shape: ImageSize): T;
 	convolveDepthwiseTransposed(error: T, kernel: T, windows: Windows, shape: ImageSize): T;
-	/** The largest value of each window; of equal ones the gradient goes to one alone. */
+	/** The maximum of each window. In a tie, only one of the values receives the gradient. */
 	maxPool(x: T, windows: Windows, shape: ImageSize): Pooled<T>;
 	/** The mean of each window's pixels inside the image. */
 	averagePool(x: T, windows: Windows, shape: ImageSize): Pooled<T>;
 
-	/** Rows of a [count, features] table by [rows, tokens] whole numbers, clamped to it: [rows, tokens, features]. */
+	/**
+	 * Looks up rows of a [count, features] table by [rows, tokens] integer indices, clamped to its range.
+	 * Returns [rows, tokens, features].
+	 */
 	gather(table: T, indices: T, count: number): T;
-	/** The transpose of gather: [rows, tokens, features] added into a table of `count` rows, places as there. */
+	/**
+	 * The transpose of `gather`: adds [rows, tokens, features] into a table of `count` rows, with indices as in
+	 * `gather`.
+	 */
 	scatterAdd(values: T, indices: T, count: number, features: number): T;
 	/** 0 where a holds a whole number from 0 to count - 1, NaN elsewhere. */
 	nanUnlessIndex(a: T, count: number): T;
@@ -101,13 +107,13 @@ export interface Convolution {
 	readonly filters: number;
 }
 
-/** The values of a gradient are in an order of the backend's own: only their sum has to be put right. */
+/** Per-example gradients in a backend-specific order. Only their sum needs to be reordered. */
 export interface KernelGradients<T> {
 	/** Returns the per-example gradients, of size [rows, window values, filters]. */
 	each(): T;
 	/** Their sum. */
 	total(): T;
-	/** A sum of them as [height, width, channels, filters]. */
+	/** Reorders a sum of gradients to [height, width, channels, filters]. */
 	asKernel(sum: T): T;
 }
 
@@ -118,7 +124,7 @@ interface Transposed {
 
 export interface Pooled<T> {
 	readonly output: T;
-	/** From errors of the output to errors of the input. */
+	/** Maps output errors to input errors. */
 	backward(error: T): T;
 }
 
@@ -128,7 +134,10 @@ export interface Pooled<T> {
  */
 export type ProgramKind = "logits" | "gradient" | "flat" | "perLayer" | "automatic";
 
-/** One padded batch and what it is evaluated at. Only `logits` ignores all but features and parameters. */
+/**
+ * One padded batch and the parameters to evaluate it at. The `logits` program uses only the features and
+ * parameters.
+ */
 export interface ProgramInputs {
 	/** Rows after padding; one compiled graph per size. */
 	readonly size: number;
@@ -145,7 +154,7 @@ export interface ProgramInputs {
 	readonly parameters: Float32Array;
 }
 
-/** The arrays are the caller's own. */
+/** The caller owns the returned arrays. */
 export interface ProgramOutputs {
 	/** size x outputs, row-major. */
 	readonly logits: Float32Array;

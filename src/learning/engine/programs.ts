@@ -33,7 +33,7 @@ export interface ProgramResult<T> {
 	readonly logits: T;
 	/** One for each slot of the parameter layout; none for `logits`. */
 	readonly gradients: readonly T[];
-	/** [size, groups]; only of a clipping program. */
+	/** [size, groups]; present only for clipping programs. */
 	readonly squaredNorms?: T;
 }
 
@@ -102,7 +102,7 @@ function clippingFactors<T>(
 	const groupNorms = groups.map((members) =>
 		add(members.flatMap((layer) => layers[layer]!.parameters.map((parameter) => parameter.squaredNorm()))),
 	);
-	// One bad layer drops the example from all of them.
+	// A non-finite gradient in one layer drops the example from all layers.
 	const finiteTest = add(groupNorms);
 	const factors = groupNorms.map((squaredNorm, group): RowFactors<T> => {
 		const bound = groups.length === 1 ? tensors.clippingNorms : ops.slice(tensors.clippingNorms, 1, group, 1);

@@ -12,7 +12,7 @@ import { eagerOperations } from "./eagerOperations.ts";
 import type { Backend, ProgramInputs, ProgramKind, ProgramOutputs } from "./operations.ts";
 import { buildProgram } from "./programs.ts";
 
-/** Which TensorFlow.js runtime this process uses, and why not the native one. */
+/** The TensorFlow.js runtime that this process uses and, if it is not the native one, the reason. */
 export interface TfjsRuntime {
 	readonly name: "tfjs-node (native)" | "tfjs (WASM)";
 	/** Why `@tensorflow/tfjs-node` is not in use; absent when it is. */
@@ -45,7 +45,7 @@ async function startTfjs(): Promise<TfjsRuntime> {
 	);
 }
 
-/** Registers the native backend; otherwise says why not. */
+/** Registers the native backend, or returns the reason that it is unavailable. */
 function loadNative(): string | undefined {
 	const require = createRequire(import.meta.url);
 	// tfjs-node 4.22 calls util.isNullOrUndefined, which Node 23 removed.

@@ -12,7 +12,8 @@ const ENDING = 1 << 30;
 const own = getEnvironmentData(KEY) as Int32Array | undefined;
 
 /**
- * Keeps this thread alive until the call has settled. In a thread that is to end, it neither calls nor settles.
+ * Keeps this thread alive until the call has settled. If the thread is already ending, the call is not made
+ * and the promise never settles.
  * @param call must not wait for another uninterrupted call
  */
 export async function uninterrupted<Result>(call: () => Promise<Result>): Promise<Result> {
@@ -25,11 +26,11 @@ export async function uninterrupted<Result>(call: () => Promise<Result>): Promis
 	return await new Promise<never>(() => {});
 }
 
-/** The owner's side, for one thread. */
+/** Tracks one thread's uninterrupted calls on behalf of the thread's owner. */
 export class UninterruptedCalls {
 	readonly #word = new Int32Array(new SharedArrayBuffer(4));
 
-	/** @param start makes the thread */
+	/** @param start creates the thread */
 	watch<Thread>(start: () => Thread): Thread {
 		setEnvironmentData(KEY, this.#word);
 		try {
@@ -39,7 +40,7 @@ export class UninterruptedCalls {
 		}
 	}
 
-	/** Lets no further call begin. Resolves when none is under way: never, if the thread dies in one. */
+	/** Blocks new calls and resolves once none is running. Never resolves if the thread dies during a call. */
 	async end(): Promise<void> {
 		Atomics.or(this.#word, 0, ENDING);
 		for (let seen = Atomics.load(this.#word, 0); seen !== ENDING; seen = Atomics.load(this.#word, 0))

@@ -13,9 +13,9 @@ export interface CellRule {
 
 /** No cell matches two rules of one list. */
 export interface CellRules {
-	/** Single spellings, which come first: `F` where `f` is listed too. */
+	/** Rules for single spellings, which take precedence: for example `F` when `f` is also listed. */
 	readonly exact: readonly CellRule[];
-	/** All spellings of a text. */
+	/** Rules that match every spelling of a text. */
 	readonly loose: readonly CellRule[];
 }
 
@@ -53,7 +53,10 @@ function groupedSpellings(key: string): string[] {
 	return front === undefined ? [] : [`${front},${back}`, `${front}.${back}`];
 }
 
-/** A spelling of a word that is not listed, if there is one. The bits of a counter choose its capitals. */
+/**
+ * Returns an unlisted capitalization of a word, if there is one. The bits of a counter select the uppercase
+ * letters.
+ */
 function inOtherCase(key: string, spellings: readonly string[]): string {
 	const listed = new Set(spellings);
 	for (let capitals = 0; capitals <= listed.size; capitals++) {

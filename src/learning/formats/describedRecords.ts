@@ -23,7 +23,7 @@ export function outputNames(
 	return (task === "binary" ? [second] : label.classes).map((name) => `probability of ${name}`);
 }
 
-/** Under which a file's metadata have its records. */
+/** The metadata key under which a model file describes its records. */
 export const RECORDS_KEY = "althing.records";
 
 /** Returns a file's metadata on its records and outputs, as JSON strings by key. */
@@ -37,7 +37,7 @@ export function recordMetadata(
 	};
 }
 
-/** Share of a column's range by which rounding to float32 may move a value. */
+/** The maximum float32 rounding error of a value, as a fraction of its column's range. */
 const MAX_ROUNDING = 1e-4;
 
 /**

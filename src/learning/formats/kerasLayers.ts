@@ -138,7 +138,7 @@ const recurrent = {
 	go_backwards: z.literal(false).optional(),
 	stateful: z.literal(false).optional(),
 };
-/** TensorFlow.js' own default is another function ("hard sigmoid"), so it must be said. */
+/** TensorFlow.js defaults to a different function (hard sigmoid), so the gate activation must be explicit. */
 const gates = z.literal("sigmoid");
 
 function kerasLayer<Name extends string, Config extends z.ZodRawShape>(name: Name, config: Config) {
@@ -175,7 +175,7 @@ export const kerasLayerSchema = z.discriminatedUnion("class_name", [
 ]);
 
 type ReadLayer = z.infer<typeof kerasLayerSchema>;
-/** Our layers, and the softmax that only a model's end may have. */
+/** One of our layers, or a softmax, which is allowed only at the end of a model. */
 export type ModelStep = Exclude<Layer, LayerOf<"residual">> | "softmax";
 
 /** Converts a Keras layer to our layers: none for an input, and two if it has a fused activation. */

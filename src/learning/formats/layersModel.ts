@@ -36,7 +36,7 @@ interface Placed extends KerasLayer {
 	readonly inputs: readonly string[];
 }
 
-/** Where the model's own layers begin. */
+/** The name of the point where the model's own layers begin. */
 const INPUT = "features";
 
 /** @throws AlthingError as {@link requireTrainedModel}; `learning.unsupported_layer` for group normalization. */
@@ -76,7 +76,7 @@ export function exportLayersModel(trained: TrainedModel, records?: DescribedReco
 	return { modelJson: JSON.stringify(modelJson), weights: float32ToBytes(weights) };
 }
 
-/** TensorFlow.js takes letters, digits and underscores. */
+/** Returns a valid TensorFlow.js layer name, which may contain letters, digits and underscores. */
 function layerName(output: string): string {
 	return (
 		output
@@ -86,7 +86,9 @@ function layerName(output: string): string {
 	);
 }
 
-/** The model's own layers between those that take records and answer in the label's unit. */
+/**
+ * Wraps the model's layers with layers that preprocess records and convert the output to the label's unit.
+ */
 function aroundModel(own: readonly Placed[], inputShape: TensorShape, records: DescribedRecords) {
 	const before = featureLayers(records, inputShape);
 	const after = labelLayers(records);

@@ -51,14 +51,14 @@ const modelJsonSchema = z.object({
 type Topology = z.infer<typeof modelJsonSchema>["modelTopology"];
 type KerasNode = z.infer<typeof kerasLayerSchema>;
 
-/** A layer of a file with the layers whose outputs it takes. */
+/** A layer in the file, with the names of its input layers. */
 interface Node {
 	readonly layer: KerasNode;
 	readonly name: string;
 	readonly inputs: readonly string[];
 }
 
-/** Our layers, each with the names of the file's layers that hold its weights, in our order. */
+/** One of our layers, with the names of the file's layers that hold its weights, in our order. */
 interface Read {
 	readonly step: ModelStep | LayerOf<"residual">;
 	readonly owners: readonly string[];
@@ -159,7 +159,10 @@ function soleInput({ inputs, name }: Node): string | undefined {
 	return inputs[0];
 }
 
-/** A sum of two paths from one layer: the longer one is the block, the other nothing or a projection. */
+/**
+ * Reads a residual block from the sum of two paths that start at one layer. The longer path is the block, and
+ * the other is empty or a projection.
+ */
 function residualBlock(nodes: ReadonlyMap<string, Node>, sum: Node): { block: Read; from: string } {
 	const paths = sum.inputs.map((name) => pathBack(nodes, name));
 	const [first, second] = paths;
@@ -208,7 +211,10 @@ interface StoredTensor {
 	readonly values: Float32Array;
 }
 
-/** Weights by the layer they are named for, in the file's order, which is Keras' own and ours. */
+/**
+ * Groups weights by the layer that they are named after, in file order, which matches both Keras' order and
+ * ours.
+ */
 function tensorsByOwner(
 	specs: readonly { readonly name: string; readonly shape: readonly number[] }[],
 	bytes: Uint8Array,
@@ -227,7 +233,7 @@ function tensorsByOwner(
 	return byOwner;
 }
 
-/** The task that a model's last step belongs to. */
+/** Infers the task from a model's last step. */
 function taskOf(last: Read["step"] | undefined): Task {
 	if (last === "softmax") return "multiclass";
 	return last?.kind === "activation" && last.function === "sigmoid" ? "binary" : "regression";

@@ -11,12 +11,12 @@ import { FeatureEncoder, rangeOf } from "../../data/features/featureEncoder.ts";
 import { type DescribedRecords, unitOf } from "./describedRecords.ts";
 import type { KerasLayer } from "./kerasLayers.ts";
 
-/** Stands for a missing value: NaN would spoil the whole record. */
+/** The placeholder for a missing value. NaN would propagate through the whole record. */
 const MISSING = -1e38;
-/** No value of a record is as low. */
+/** A bound below every value that a record can hold. */
 const LOWEST = -1e30;
 
-/** Before the name of each layer that belongs to the records, not to the model. */
+/** The name prefix of layers that process records and are not part of the model. */
 export const RECORDS = "records_";
 
 export interface LayerWithWeights extends KerasLayer {
@@ -29,7 +29,7 @@ export interface LayerWithWeights extends KerasLayer {
 	}[];
 }
 
-/** clip(factor (code - offset)) of one column; what it adds to the model's inputs. */
+/** The function clip(factor (code - offset)) of one column, and its contribution to the model's inputs. */
 interface Ramp {
 	readonly column: number;
 	readonly offset: number;
@@ -54,7 +54,7 @@ export function featureLayers(
 		const { first } = part;
 		if (part.kind === "oneHot") {
 			base[first + part.values] = 1;
-			// Step k rises between places k - 1 and k: it opens its own input and closes the one before.
+			// Ramp k rises between indices k - 1 and k, turning its own input on and the previous one off.
 			return Array.from({ length: part.values + 1 }, (_, place): Ramp => {
 				const before = place === 0 ? part.values : place - 1;
 				const adds = [
@@ -87,7 +87,7 @@ export function featureLayers(
 	];
 	const arranged =
 		inputShape.length === 1 ? [] : [layer("arranged", "Reshape", { target_shape: inputShape })];
-	// Numbers alone need no matrix, which would be large for images.
+	// Purely numeric features need no matrix, which would be large for images.
 	if (layout.every((part) => part.kind === "scaled" && part.fill === undefined)) {
 		const isUnit = ramps.every(({ adds: [added] }, i) => added!.times === 1 && base[i] === 0);
 		// low + (high - low) x, as (high - low) (x - offset).
@@ -113,7 +113,7 @@ export function featureLayers(
 	];
 }
 
-/** From the output of a regression to the label's unit; none for classes. */
+/** Returns the layers that convert a regression output to the label's unit; none for classification. */
 export function labelLayers(records: DescribedRecords): LayerWithWeights[] {
 	const unit = unitOf(records);
 	if (unit === undefined) return [];

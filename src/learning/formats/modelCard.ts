@@ -45,7 +45,10 @@ export interface ModelCardFacts {
 	readonly limits: readonly string[];
 	/** SHA-256 in hex of each exported file. */
 	readonly files: Readonly<Record<string, string>>;
-	/** The federation's, once the job is over: a statement that names the files, and its Ed25519 signature and key in hex. */
+	/**
+	 * The federation's signature, once the job has ended: a statement that names the files, with its Ed25519
+	 * signature and public key in hex.
+	 */
 	readonly signature?: {
 		readonly statement: string;
 		readonly signature: string;
@@ -69,7 +72,7 @@ export function createModelCard({ model, parameters }: TrainedModel, facts: Mode
 	};
 }
 
-/** The facts with the limits that every model has, before their own. */
+/** Prepends the limitations that apply to every model to those in `facts`. */
 export function withGeneralLimits(facts: ModelCardFacts): ModelCardFacts {
 	return {
 		...facts,
@@ -104,9 +107,10 @@ export function modelCardMarkdown(card: ModelCard): string {
 }
 
 /**
- * The card as markdown. Texts from job files and peers are escaped: they show as written and cannot add markup.
- * @param structure the row that says what the model is made of
- * @param section lines of markdown that follow the first table, taken as they are
+ * Renders the card as Markdown. Text from job files and peers is escaped, so it appears as written and cannot
+ * add markup.
+ * @param structure the table row that describes the model's architecture
+ * @param section Markdown lines inserted verbatim after the first table
  */
 export function cardMarkdown(
 	card: ModelCard<{ readonly task: Task }>,

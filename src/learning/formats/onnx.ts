@@ -68,7 +68,10 @@ function graphOf({ model, parameters }: TrainedModel, records: DescribedRecords 
 	};
 }
 
-/** The nodes from features to the answer in the label's unit. @returns the name of the graph's output */
+/**
+ * Writes the nodes from the features to the prediction in the label's unit.
+ * @returns the name of the graph's output
+ */
 function writeNetwork(writer: ModelWriter, input: string, model: Model, records: DescribedRecords): string {
 	const output = recordOutput(model, records);
 	const unit = unitOf(records);
@@ -116,8 +119,8 @@ function recordsOf(text: string): DescribedRecords {
 }
 
 /**
- * The network must still be the one that its metadata describe: what runs elsewhere is then what is read here. The nodes
- * before it read cells, differ between releases, and are not imported.
+ * Imports a network only if it still matches its metadata, so that the imported model is the one that other
+ * runtimes execute. The preceding nodes parse cells, differ between releases, and are not imported.
  */
 function importDescribed(
 	graph: OnnxGraph,

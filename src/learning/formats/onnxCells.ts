@@ -6,13 +6,13 @@ import { BLANKS, type CellRule, cellRules } from "./cellPatterns.ts";
 import { writeDays } from "./onnxDates.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
-/** Characters of one pattern: RE2 refuses a program above 8 MB. */
+/** The maximum length of one pattern, in characters. RE2 rejects programs larger than 8 MB. */
 const MAX_PATTERN_LENGTH = 30_000;
 
 /**
- * Writes the codes of one column: NaN for a missing value, infinity for an unreadable one. A missing or unlisted
- * category has the index behind its list.
- * @param input texts, or for a number column float32 from which `offset` has been subtracted; [batch, 1]
+ * Writes the codes of one column: NaN for a missing value, infinity for an unreadable one. A missing or
+ * unlisted category gets the index after the last listed one.
+ * @param input strings or, for a number column, float32 values minus `offset`; [batch, 1]
  * @returns float32 [batch, 1]
  */
 export function writeCells(writer: OnnxWriter, column: FeatureColumn, input: string, offset = 0): string {

@@ -14,7 +14,7 @@ import { ACTIVATION_OPERATORS } from "./onnxGraph.ts";
 import { DEPTHWISE_ORDER, FROM_CONVOLUTION_ORDER, transposed } from "./onnxWeights.ts";
 import { joinTensors, type TrainedModel } from "./trainedModel.ts";
 
-/** Operators that change nothing of a trained model's predictions. */
+/** Operators that do not affect a trained model's predictions. */
 const TRANSPARENT = new Set(["Identity", "Dropout"]);
 
 /** @throws AlthingError `learning.invalid_onnx`, `learning.invalid_model`. */
@@ -47,7 +47,7 @@ function startShape(sizes: readonly number[]): TensorShape {
 	throw invalidOnnx("its input is neither vectors nor images");
 }
 
-/** The nodes in order, each taking the previous one's output first. */
+/** Returns the nodes in order. Each must have the previous node's output as its first input. */
 function chain(graph: OnnxGraph, from: string): OnnxNode[] {
 	let value = from;
 	for (const node of graph.nodes) {
@@ -76,7 +76,7 @@ class ChainReader {
 	readonly tensors: Float32Array[] = [];
 	readonly shapes: TensorShape[];
 	readonly #graph: OnnxGraph;
-	/** The image that was flattened last, channels first, until a dense layer has taken its values. */
+	/** The most recently flattened image, channels first, until a dense layer consumes it. */
 	#flattened: readonly [number, number, number] | undefined;
 
 	constructor(graph: OnnxGraph, start: TensorShape) {
@@ -84,7 +84,7 @@ class ChainReader {
 		this.shapes = [start];
 	}
 
-	/** Reads one node; may take the ones after it that belong to it. */
+	/** Reads one node, and may consume following nodes that belong to it. */
 	take(node: OnnxNode, rest: OnnxNode[]): void {
 		const shape = this.shapes.at(-1)!;
 		switch (node.opType) {
@@ -159,7 +159,7 @@ class ChainReader {
 		);
 	}
 
-	/** Rows of [channels, height, width] in the order [height, width, channels]. */
+	/** Reorders rows from [channels, height, width] to [height, width, channels]. */
 	#rowMajorRows(values: Float32Array, units: number): Float32Array {
 		const image = this.#flattened;
 		this.#flattened = undefined;
@@ -208,7 +208,7 @@ class ChainReader {
 		}));
 	}
 
-	/** A layer of windows with whichever of our two paddings is the node's. */
+	/** Adds a windowed layer with the padding mode (`same` or `valid`) that matches the node. */
 	#windowed(
 		node: OnnxNode,
 		shape: TensorShape,

@@ -1,4 +1,7 @@
-/** ONNX nodes that count the days of ISO dates. Other formats depend on the file, so they stop the run. */
+/**
+ * ONNX nodes that convert ISO dates to day counts. Other date formats depend on the file, so they cause an
+ * inference error.
+ */
 import { FLOAT, INT64 } from "../engine/onnxProtobuf.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
@@ -10,7 +13,7 @@ const EPOCH = 719_528;
 const MONTH_AND_DAY =
 	"(?:0?[1-9]|1[0-2])-(?:0?[1-9]|1\\d|2[0-8])|(?:0?[13-9]|1[0-2])-(?:29|30)|(?:0?[13578]|1[02])-31";
 const LEAP_YEAR = "\\d\\d(?:0[48]|[2468][048]|[13579][26])|(?:[02468][048]|[13579][26])00";
-/** A day of the calendar, perhaps with a time. */
+/** A valid calendar date, optionally followed by a time. */
 const ISO_DATE = ` *(?:\\d{4}-(?:${MONTH_AND_DAY})|(?:${LEAP_YEAR})-0?2-29)(?:[T ].*)?`;
 
 /**
@@ -35,7 +38,7 @@ export function writeDays(writer: OnnxWriter, input: string, isMissing: string):
 	const date = part(split(part(split(requireIso(writer, input, given), {}), 0), { delimiter: "T" }), 0);
 	const parts = writer.emit("Cast", [split(date, { delimiter: "-" })], { to: INT64 });
 	const [year, month, day] = [part(parts, 0), part(parts, 1), part(parts, 2)];
-	// The leap day of a year counts from its March on.
+	// A year's leap day counts from March onward.
 	const isEarly = writer.emit("Cast", [writer.emit("Less", [month, number(3)])], { to: INT64 });
 	const leapYear = writer.emit("Sub", [year, isEarly]);
 	const every = (years: number) => writer.emit("Div", [leapYear, number(years)]);
@@ -47,7 +50,10 @@ export function writeDays(writer: OnnxWriter, input: string, isMissing: string):
 	return writer.emit("Cast", [days], { to: FLOAT });
 }
 
-/** Passes the texts on. ONNX has no assertion, so a wrong text becomes an index out of range in a node that says why. */
+/**
+ * Passes valid texts through. ONNX has no assertions, so an invalid text causes an out-of-range index in a
+ * node whose name explains the error.
+ */
 function requireIso(writer: OnnxWriter, column: string, texts: string): string {
 	const isWrong = writer.emit("Not", [writer.emit("RegexFullMatch", [texts], { pattern: ISO_DATE })]);
 	const isRight = writer.emit("Gather", [writer.floats([1]), writer.emit("Cast", [isWrong], { to: INT64 })]);

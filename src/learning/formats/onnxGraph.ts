@@ -1,6 +1,6 @@
 /**
- * A model as an ONNX inference graph. Records come in flat, as everywhere; inside, images lie as
- * [batch, channels, height, width] and sequences as [batch, steps, features].
+ * Writes a model as an ONNX inference graph. Records are flat on input. Within the graph, images are [batch,
+ * channels, height, width] and sequences are [batch, steps, features].
  */
 import { INT64, type OnnxAttributes, OPERATOR_SET } from "../engine/onnxProtobuf.ts";
 import type { Layer, LayerOf, PoolingLayer } from "../layers.ts";
@@ -40,7 +40,7 @@ export class ModelWriter extends OnnxWriter {
 		this.emit(operator, [value], operator === "Softmax" ? { axis: 1 } : {}, output);
 	}
 
-	/** Flat records in the arrangement of the layers. */
+	/** Reshapes flat records to the layout that the layers expect. */
 	arranged(value: string, shape: TensorShape): string {
 		if (shape.length === 1) return value;
 		const reshaped = this.#reshape(value, [0, ...shape]);
@@ -103,7 +103,7 @@ export class ModelWriter extends OnnxWriter {
 		}
 	}
 
-	/** Axes were an attribute, and are an input from operator set 18 on. */
+	/** `axes` is an attribute before operator set 18 and an input from then on. */
 	#meanOfSteps(value: string): string {
 		return this.operatorSet < 18
 			? this.emit("ReduceMean", [value], { axes: [1], keepdims: 0 })
@@ -135,7 +135,10 @@ export class ModelWriter extends OnnxWriter {
 		});
 	}
 
-	/** Operator set 17 has no group normalization: each group is an instance of its own, scaled by channel after. */
+	/**
+	 * Operator set 17 has no group normalization, so each group is normalized as a separate instance and then
+	 * scaled per channel.
+	 */
 	#groupNorm(
 		layer: LayerOf<"groupNorm">,
 		value: string,

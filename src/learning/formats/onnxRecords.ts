@@ -23,14 +23,14 @@ import type { OnnxWriter } from "./onnxWriter.ts";
 /** Prefixes internal names, so that they cannot collide with user-defined column names. */
 export const NAME_PREFIX = "althing.";
 
-/** Texts are read by operators that older runtimes lack. */
+/** Returns the required operator set. String inputs need operators that older runtimes lack. */
 export function operatorSetFor({ features }: DescribedRecords): number {
 	return columnsOf(features).some(({ kind }) => kind !== "number") ? TEXT_OPERATOR_SET : OPERATOR_SET;
 }
 
 /**
- * The graph's inputs.
- * @param offsets as `offsetsOf`: a column with one is float64
+ * Returns the graph's inputs.
+ * @param offsets from `offsetsOf`; a column with an offset is float64
  */
 export function recordInputs({ features }: DescribedRecords, offsets: readonly number[] = []): OnnxValue[] {
 	if ("count" in features)
@@ -51,8 +51,9 @@ export function recordOutput(model: Pick<Model, "task">, records: DescribedRecor
 }
 
 /**
- * Nodes from the graph's inputs to codes, unscaled. A missing or unlisted category has the place behind its list.
- * @returns what holds them, [batch, columns]
+ * Writes the nodes from the graph's inputs to unscaled codes. A missing or unlisted category gets the index
+ * after the last listed one.
+ * @returns the name of the resulting [batch, columns] value
  */
 export function writeCodes(writer: OnnxWriter, { features }: DescribedRecords): string {
 	if ("count" in features) return "features";
@@ -61,9 +62,9 @@ export function writeCodes(writer: OnnxWriter, { features }: DescribedRecords): 
 }
 
 /**
- * Nodes from the graph's inputs to features.
+ * Writes the nodes from the graph's inputs to features.
  * @param offsets as for {@link recordInputs}
- * @returns what holds them, [batch, inputs of the model]
+ * @returns the name of the resulting [batch, model inputs] value
  */
 export function writeFeatures(
 	writer: OnnxWriter,
@@ -124,7 +125,7 @@ function concatenated(writer: OnnxWriter, values: readonly string[]): string {
 	return values.length === 1 ? values[0]! : writer.emit("Concat", values, { axis: 1 });
 }
 
-/** Codes filled where missing, clamped and scaled; what is no finite number stays none. */
+/** Fills in missing codes, then clamps and scales them. Other non-finite values stay non-finite. */
 function scaledCodes(
 	writer: OnnxWriter,
 	codes: string,
@@ -160,6 +161,6 @@ function scaledCodes(
 		unit,
 		symmetric: () => writer.emit("Sub", [writer.emit("Mul", [unit(), row("two", [2])]), row("one", [1])]),
 	}[scale]();
-	// Zero for a finite number; runtimes differ in what they make of NaN between two bounds.
+	// The added term is zero for a finite number. It is needed because runtimes differ in how they clamp NaN.
 	return writer.emit("Add", [scaled, writer.emit("Mul", [filled, row("zero", [0])])]);
 }

@@ -6,7 +6,10 @@ import type { Layer, LayerOf } from "../layers.ts";
 import type { Model, ParameterSlot } from "../model.ts";
 import { sizeOf } from "../shapes.ts";
 
-/** Our place of each gate in ONNX's order: update, reset, candidate; input, output, forget, candidate. */
+/**
+ * Our index of each gate, listed in ONNX order: update, reset, candidate for GRU, and input, output, forget,
+ * candidate for LSTM.
+ */
 const GATE_ORDER = { simple: [0], gru: [0, 1, 2], lstm: [0, 3, 1, 2] } as const;
 
 /** Row-major values with their axes in another order: axis i of the result is axis `order[i]` of the values. */
@@ -34,7 +37,10 @@ export function transposed(
 export const CONVOLUTION_ORDER = [3, 2, 0, 1] as const;
 /** Its inverse. */
 export const FROM_CONVOLUTION_ORDER = [2, 3, 1, 0] as const;
-/** [height, width, channels, 1] to [channels, 1, height, width]: one filter a channel, so the inverse reads the same shape. */
+/**
+ * [height, width, channels, 1] to [channels, 1, height, width]. With one filter per channel, the inverse
+ * reads the same shape.
+ */
 export const DEPTHWISE_ORDER = [2, 3, 0, 1] as const;
 
 /**
@@ -51,7 +57,7 @@ function gateIndices(rows: number, { cell, units }: LayerOf<"recurrent">): numbe
 	);
 }
 
-/** A recurrent layer's weights as ONNX wants them. */
+/** Converts a recurrent layer's weights to the ONNX layout. */
 export function gatesToOnnx(values: Float32Array, rows: number, layer: LayerOf<"recurrent">): Float32Array {
 	return Float32Array.from(gateIndices(rows, layer), (place) => values[place]!);
 }

@@ -23,7 +23,7 @@ export class OnnxWriter {
 		this.#prefix = prefix;
 	}
 
-	/** @returns the name of its output; of the last one that is named where there are several */
+	/** @returns the name of the node's output or, if it has several, of the last named one */
 	emit(
 		operator: string,
 		inputs: readonly string[],
@@ -63,7 +63,7 @@ export class OnnxWriter {
 		return this.#prefix + name;
 	}
 
-	/** One number, not a list of one. */
+	/** Adds a scalar constant, as opposed to a one-element list. */
 	integer(name: string, value: number): string {
 		this.initializers.push({ ...integerTensor(this.#prefix + name, [value]), dims: [] });
 		return this.#prefix + name;

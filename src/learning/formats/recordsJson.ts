@@ -8,13 +8,13 @@ import type { Model } from "../model.ts";
 import { type DescribedRecords, outputNames, unitOf } from "./describedRecords.ts";
 import { OUTPUT_FUNCTION } from "./trainedModel.ts";
 
-/** One of the model's inputs: a scaled value, or 1 where something holds and 0 elsewhere. */
+/** One of the model's inputs: a scaled value, or a 0/1 indicator. */
 export type InputRule = { readonly name: string; readonly column: string } & (
 	| {
 			/** Days since 1970-01-01 for a date; 0 and 1 for no and yes. */
 			readonly clampedTo: readonly [number, number];
 			readonly scaledTo: readonly [number, number];
-			/** Taken before it is clamped. */
+			/** The value substituted for a missing one, before clamping. */
 			readonly ifMissing?: number;
 			/** The accepted spellings of a yes-no column, case-insensitive unless the schema lists them. */
 			readonly texts?: { readonly yes: readonly string[]; readonly no: readonly string[] };

@@ -40,7 +40,7 @@ export function exportSafetensors(trained: TrainedModel): Uint8Array {
 }
 
 /**
- * Reads a file written by {@link exportSafetensors}, by whatever program it was saved again.
+ * Reads a file written by {@link exportSafetensors}, even if another program has saved it again.
  * @throws AlthingError `learning.invalid_safetensors`, `learning.invalid_model`, `learning.not_finite`.
  */
 export function importSafetensors(file: Uint8Array): TrainedModel {

@@ -6,15 +6,18 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { type Predictions, predictedClass, probabilityOf, requirePredictions } from "./predictions.ts";
 
 export interface Distance<Figure = number> {
-	/** Mean total-variation distance of the probabilities; of a regression the mean absolute difference. */
+	/**
+	 * The mean total variation distance between the predicted probabilities or, for regression, the mean
+	 * absolute difference.
+	 */
 	readonly outputDistance: Figure;
-	/** Share of the records that the two put in different classes. */
+	/** The fraction of records that the two models classify differently. */
 	readonly disagreement?: Figure | undefined;
-	/** The reference's accuracy less the model's. */
+	/** The reference's accuracy minus the model's. */
 	readonly accuracyLost?: Figure | undefined;
 }
 
-/** @throws AlthingError `analysis.bad_predictions`, also where the two are not of the same records */
+/** @throws AlthingError `analysis.bad_predictions`, including when the two cover different records */
 export function distance(model: Predictions, reference: Predictions): Distance {
 	requirePredictions(model);
 	requirePredictions(reference);

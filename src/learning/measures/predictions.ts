@@ -15,14 +15,14 @@ export function widthOf({ classes }: Pick<Predictions, "classes">): number {
 	return classes > 2 ? classes : 1;
 }
 
-/** In [0, 1] whatever the model says: what is not a number counts as 0. */
+/** Returns the predicted probability of `label`, always in [0, 1]. NaN counts as 0. */
 export function probabilityOf({ classes, outputs }: Predictions, row: number, label: number): number {
 	const output = classes > 2 ? outputs[row * classes + label]! : outputs[row]!;
 	const probability = output > 0 ? Math.min(1, output) : 0;
 	return classes === 2 && label === 0 ? 1 - probability : probability;
 }
 
-/** The most probable class; the first of several. */
+/** Returns the most probable class, or the first one in a tie. */
 export function predictedClass(predictions: Predictions, row: number): number {
 	let best = 0;
 	for (let label = 1; label < predictions.classes; label++) {

@@ -17,7 +17,7 @@ export interface ScoreHistogram {
 	readonly noiseVariance: number;
 }
 
-/** The classes that are each held against the rest. */
+/** Returns the classes that are scored one-vs-rest. */
 export function rankedClasses(classes: number): number[] {
 	return classes === 2 ? [1] : [...Array(classes).keys()];
 }
@@ -25,14 +25,14 @@ export function rankedClasses(classes: number): number[] {
 /** Half of the bins are within this many log-odds of a uniform guess. */
 const MIDDLE_LOG_ODDS = 1.5;
 
-/** Bins are narrowest around a guess, 1 / classes, where the records of the classes mingle. */
+/** Returns a score's bin. Bins are narrowest around chance level, 1 / classes, where the classes overlap. */
 export function scoreBin(probability: number, classes: number, bins: number): number {
 	const logOdds = Math.log(((classes - 1) * probability) / (1 - probability));
 	const place = Math.sign(logOdds) * (1 - MIDDLE_LOG_ODDS / (Math.abs(logOdds) + MIDDLE_LOG_ODDS));
 	return Math.min(bins - 1, Math.floor((bins * (1 + place)) / 2));
 }
 
-/** The mean over classes, by sorting; undefined where all labels are one. */
+/** Returns the mean AUC over classes, computed by sorting, or undefined if all labels are equal. */
 export function exactAuc(predictions: Predictions): Estimated | undefined {
 	const { classes, labels } = predictions;
 	const areas = rankedClasses(classes).map((label) => {
@@ -54,14 +54,17 @@ export function exactAuc(predictions: Predictions): Estimated | undefined {
 	return meanOverClasses(areas, false);
 }
 
-/** Whatever the law of the scores, an area varies no more than a share of the rarer class's records (van Dantzig). */
+/**
+ * For any score distribution, the variance of an AUC is at most that of a proportion over the rarer class's
+ * records (van Dantzig).
+ */
 function sampled(area: number, rarer: number): Estimated {
 	return estimated({ yes: area * rarer, no: (1 - area) * rarer, between: 0, noiseVariance: 0 })!;
 }
 
 /**
- * The mean over classes, from histograms. The interval covers sampling, noise (to first order), and every order
- * that the records within a bin may have.
+ * Returns the mean AUC over classes from histograms. The interval covers sampling error, noise (to first
+ * order), and every possible order of the records within a bin.
  */
 export function binnedAuc(
 	classes: readonly (readonly [positives: ScoreHistogram, negatives: ScoreHistogram])[],
@@ -72,12 +75,12 @@ export function binnedAuc(
 		classes.some(([{ noiseVariance }]) => noiseVariance > 0),
 	);
 	if (mean === undefined) return undefined;
-	// Unlike chance, what the bins hide does not average out.
+	// Unlike random error, binning error does not average out.
 	const hidden = sum(areas.map((area) => area?.tied ?? 0)) / areas.filter(Boolean).length / 2;
 	return withinUnit(mean.value, mean.interval[0] - hidden, mean.interval[1] + hidden);
 }
 
-/** @returns with the share of pairs that lie in one bin */
+/** @returns the area, and in `tied` the fraction of pairs that fall in the same bin */
 function binnedArea(
 	positives: ScoreHistogram,
 	negatives: ScoreHistogram,
@@ -94,7 +97,7 @@ function binnedArea(
 	const sampling = sampled(Math.max(0, Math.min(1, area)), Math.min(ups.records, downs.records));
 	const { value } = sampling;
 	return {
-		// Not clamped before the mean over classes is taken, which that would bias.
+		// Clamping here would bias the mean over classes.
 		value: area,
 		interval: [
 			Math.min(area, value) - Math.hypot(reachBelow(sampling), noise),

@@ -10,7 +10,7 @@ export interface OverSeeds {
 	readonly interval: readonly [low: number, high: number] | undefined;
 }
 
-/** @throws AlthingError `analysis.no_runs` unless there are values, and all are finite */
+/** @throws AlthingError `analysis.no_runs` if `values` is empty or has a non-finite value */
 export function overSeeds(values: readonly number[]): OverSeeds {
 	const seeds = values.length;
 	if (seeds === 0 || !values.every(Number.isFinite)) {
@@ -26,7 +26,10 @@ export function overSeeds(values: readonly number[]): OverSeeds {
 	return { mean, standardDeviation, seeds, interval: [mean - reach, mean + reach] };
 }
 
-/** The t with P[|T| <= t] = 0.95. @param freedom degrees of it, a whole number from 1 */
+/**
+ * Returns the t with P[|T| <= t] = 0.95.
+ * @param freedom the degrees of freedom, an integer >= 1
+ */
 export function student95(freedom: number): number {
 	let [low, high] = [0, Math.PI / 2];
 	for (let step = 0; step < 52; step++) {

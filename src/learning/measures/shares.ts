@@ -4,7 +4,7 @@
  */
 import { normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";
 
-/** The interval is at 95 %, for the population that the records were drawn from. */
+/** An estimate with a 95% interval for the population that the records were drawn from. */
 export interface Estimated {
 	readonly value: number;
 	readonly interval: [low: number, high: number];
@@ -64,7 +64,10 @@ export function estimated(share: Share, z = Z_95): Estimated | undefined {
 	return withinUnit(value, (b - reach) / a, (b + reach) / a);
 }
 
-/** The variance of v over p (1 - p), from above: with one more record at the ends, since a few may agree by chance. */
+/**
+ * Returns an upper bound on the variance of v divided by p (1 - p). It adds one record at the extremes,
+ * because a few records may agree by chance.
+ */
 function dispersion({ between, noiseVariance }: Share, records: number, mean: number): number {
 	const certain = between - Z_95 * Math.sqrt(noiseVariance);
 	const most = records * mean * (1 - mean);
@@ -77,7 +80,7 @@ export function withinUnit(value: number, low: number, high: number): Estimated 
 	return { value: clamped(value), interval: [clamped(Math.min(low, value)), clamped(Math.max(high, value))] };
 }
 
-/** @param rising a function that keeps the order */
+/** @param rising an increasing function */
 export function mapped(
 	estimate: Estimated | undefined,
 	rising: (x: number) => number,
@@ -115,8 +118,10 @@ export function gap(shares: readonly Share[]): Estimated | undefined {
 }
 
 /**
- * The mean of a measure in [0, 1] over classes. A mistake counts at two classes, which may double the variance.
- * @param isNoised a class without an estimate may then have any value; otherwise it has no records, and is left out
+ * Returns the mean over classes of a measure in [0, 1]. A misclassification affects two classes, which may
+ * double the variance.
+ * @param isNoised if set, a class without an estimate may have any value; otherwise it has no records and is
+ *   omitted
  */
 export function meanOverClasses(
 	all: readonly (Estimated | undefined)[],

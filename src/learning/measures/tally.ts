@@ -39,13 +39,13 @@ export interface TalliedRecords {
 const CALIBRATION_BINS = 10;
 const SUMS_A_SHARE = 3;
 
-/** How many shares each section has, and to how many of them one record adds. */
+/** Returns the number of shares in each section, and how many of them one record contributes to. */
 function sectionsOf({ classes, groups, sites, hasReference }: TallyShape) {
 	const section = (shares: number, touched = 1) => ({ shares, touched: Math.min(shares, touched) });
-	// With two classes, one for each label: the whole confusion matrix at the price of one share.
+	// With two classes, one share per label gives the whole confusion matrix at the cost of a single share.
 	const outcomes = classes === 2 ? 2 : 1;
 	return {
-		/** Whether the answer is right; of a regression the absolute error. */
+		/** Whether the prediction is correct or, for regression, the absolute error. */
 		outcomes: section(outcomes),
 		groups: section(groups * outcomes),
 		sites: section(sites),
@@ -58,7 +58,7 @@ function sectionsOf({ classes, groups, sites, hasReference }: TallyShape) {
 		calibration: section(classes > 0 ? CALIBRATION_BINS : 0),
 		/** The squared error, and the label. */
 		moments: section(classes === 0 ? 2 : 0, 2),
-		/** That of the outputs; with classes also the disagreement, and (1 + accuracy lost) / 2. */
+		/** The output distance and, for classification, the disagreement and (1 + accuracy lost) / 2. */
 		distance: section(hasReference ? (classes === 0 ? 1 : 3) : 0, 3),
 	};
 }
@@ -122,7 +122,7 @@ export class Tally {
 		return this.shape.bounds[1] - this.shape.bounds[0];
 	}
 
-	/** @param noiseVariance of each sum */
+	/** @param noiseVariance the variance of the noise in each sum */
 	shares(section: Section, noiseVariance: number): Share[] {
 		const { first, shares } = this.#sections[section];
 		return Array.from({ length: shares }, (_, place) => {
@@ -131,7 +131,7 @@ export class Tally {
 		});
 	}
 
-	/** For each ranked class: of its own records, and of all others. */
+	/** Returns two score histograms for each ranked class: one for its own records and one for all others. */
 	histograms(noiseVariance: number): [ScoreHistogram, ScoreHistogram][] {
 		const { scoreBins } = this.shape;
 		const histogram = (place: number, weight: number): ScoreHistogram => {
@@ -150,7 +150,7 @@ export class Tally {
 		return error;
 	}
 
-	/** @returns 1 for a right answer, else 0 */
+	/** @returns 1 for a correct prediction, otherwise 0 */
 	#addClass(predictions: Predictions, row: number): number {
 		const { classes, scoreBins } = this.shape;
 		const label = predictions.labels[row]!;
@@ -169,7 +169,10 @@ export class Tally {
 		return Number(answer === label);
 	}
 
-	/** Adds nothing at a place that the section lacks. A value is clamped to [0, 1]; one that is no number counts as 1. */
+	/**
+	 * Adds a value to a share, ignoring indices outside the section. Values are clamped to [0, 1], and NaN
+	 * counts as 1.
+	 */
 	#addShare(section: Section, place: number, value: number): void {
 		const { first, shares } = this.#sections[section];
 		if (!(place >= 0 && place < shares)) return;

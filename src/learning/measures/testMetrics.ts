@@ -18,13 +18,16 @@ import type { Tally } from "./tally.ts";
 /** A metric is absent where it is undefined, such as for another task or for the AUC of a single class. */
 export interface Measures<Figure = number> {
 	readonly accuracy?: Figure | undefined;
-	/** Area under the ROC curve; with more than two classes the mean of each against the rest. */
+	/** The area under the ROC curve. With more than two classes, the mean one-vs-rest area. */
 	readonly auc?: Figure | undefined;
 	/**
 	 * The F1 score of class 1, or with more than two classes the mean over those that occur or are predicted.
 	 */
 	readonly f1?: Figure | undefined;
-	/** Expected calibration error in equal bins: of class 1, or with more classes of the most probable one. */
+	/**
+	 * The expected calibration error over equal bins, for class 1 or, with more than two classes, for the most
+	 * probable class.
+	 */
 	readonly calibrationError?: Figure | undefined;
 	readonly meanAbsoluteError?: Figure | undefined;
 	readonly rootMeanSquaredError?: Figure | undefined;
@@ -51,7 +54,7 @@ interface Comparison {
 		readonly records: number;
 		readonly measures: Compared<Estimated>;
 	}[];
-	/** The largest less the smallest, of those that have the measure. */
+	/** The maximum minus the minimum, among the groups that have the measure. */
 	readonly gaps: Compared<Estimated>;
 }
 
@@ -97,7 +100,7 @@ export function classMeasuresOf(tally: Tally, noiseVariance: number): Measures<E
 	if (accuracy === undefined) return {};
 	const [, positives] = outcomes;
 	const overlaps = positives ? [{ ...all, yes: positives.yes }] : tally.shares("overlaps", noiseVariance);
-	// F1 is a rising function of Jaccard's index, which is a share of records.
+	// F1 is an increasing function of the Jaccard index, which is a proportion of records.
 	const f1 = overlaps.map((share) => mapped(estimated(share), (index) => (2 * index) / (1 + index)));
 	return {
 		accuracy,
@@ -108,8 +111,9 @@ export function classMeasuresOf(tally: Tally, noiseVariance: number): Measures<E
 }
 
 /**
- * A sum of absolute values, which chance pushes up. The truth is below it by at most the sum of the bins' absolute
- * errors, which are half-normal, and above it by at most a sum of their signed ones.
+ * The estimate is a sum of absolute values, so random error biases it upward. The true value is lower by at
+ * most the sum of the bins' absolute errors, which are half-normal, and higher by at most a sum of their
+ * signed errors.
  */
 function calibrationError(bins: readonly Share[], records: number): Estimated {
 	let [seen, denoised, deviations, variance] = [0, 0, 0, 0];
@@ -143,7 +147,10 @@ function errorsOf(tally: Tally, noiseVariance: number): Measures<Estimated> {
 /** A variance below this is the rounding error of constant labels. */
 const NO_VARIANCE = 1e-12;
 
-/** R^2, from the ends of the intervals of error and variance; the latter's sampling is that of normal labels. */
+/**
+ * Estimates R^2 from the interval endpoints of the error and the variance. The sampling error of the variance
+ * assumes normally distributed labels.
+ */
 function explained({ value, interval: [low, high] }: Estimated, labels: Share): Estimated | undefined {
 	const mean = estimated(labels)?.value;
 	if (mean === undefined) return undefined;
@@ -157,7 +164,7 @@ function explained({ value, interval: [low, high] }: Estimated, labels: Share): 
 	};
 }
 
-/** @param shares one for each name, or two: by label */
+/** @param shares one per name, or two per name if split by label */
 function comparison(
 	tally: Tally,
 	shares: readonly Share[],

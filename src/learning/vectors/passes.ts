@@ -14,7 +14,7 @@ interface Exports {
 
 let started: ReturnType<typeof start> | undefined;
 
-/** This thread's instance, and the room for a block of either precision. */
+/** Returns this thread's WebAssembly instance, with buffers for one block in each precision. */
 export function passes(): ReturnType<typeof start> {
 	started ??= start();
 	return started;

@@ -58,7 +58,7 @@ interface Period {
 	window: Window;
 }
 
-/** An account as plain data. */
+/** The state of an account as plain data. */
 export interface AccountState extends Omit<Account, "period" | "lifetime" | "analysts"> {
 	readonly period: Omit<Period, "window"> & { readonly window: WindowState };
 	/** Undefined if it is the same as the period's window. */

@@ -156,7 +156,7 @@ export class ChargeBook {
 		const known = this.#charges.get(record.chargeId);
 		if (known !== undefined) {
 			requireSame(known.record, record);
-			// A dead attempt stays dead: a replayed journal must not charge it again.
+			// A dead attempt stays dead, so that replaying the journal does not charge it again.
 			if (!known.dead.includes(record.attempt))
 				this.#changing(known, () => {
 					known.live = withAttempt(known.live, record.attempt);

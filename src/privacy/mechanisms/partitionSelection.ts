@@ -25,15 +25,15 @@ export interface SparseHistogram {
 export interface Selection {
 	/** Parameter of the discrete Gaussian noise on each count. */
 	readonly sigma: number;
-	/** Keys of fewer records are never released; an integer >= 1. */
+	/** Keys with fewer records are never released; an integer >= 1. */
 	readonly minimumCount: number;
-	/** Probability that a key of `minimumCount` records is released, at most; in (0, 1/2). */
+	/** An upper bound on the probability that a key with `minimumCount` records is released, in (0, 1/2). */
 	readonly delta: number;
 }
 
 /**
- * The least noisy count of a released key. Discrete Gaussian noise reaches m no more often than continuous noise
- * reaches m - 1 (Canonne, Kamath, Steinke 2020, Proposition 25).
+ * Returns the minimum noisy count of a released key. Discrete Gaussian noise reaches m no more often than
+ * continuous noise reaches m - 1 (Canonne, Kamath, Steinke 2020, Proposition 25).
  */
 export function selectionThreshold({ sigma, minimumCount, delta }: Selection): number {
 	// The quantile is accurate to 1e-9.
@@ -41,8 +41,8 @@ export function selectionThreshold({ sigma, minimumCount, delta }: Selection): n
 }
 
 /**
- * Releases a histogram. Charge it before this is called.
- * @returns noisy counts of all public cells, and of the selected keys in the order of their code units
+ * Releases a histogram. Charge the budget before calling this.
+ * @returns noisy counts of all public cells, and of the selected keys sorted by code unit
  */
 export function selectPartitions(
 	histogram: SparseHistogram,

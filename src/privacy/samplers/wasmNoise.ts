@@ -25,7 +25,7 @@ interface WasmExports {
 export interface WasmNoise extends Pick<WasmExports, "sample" | "encode" | "decode"> {
 	/** Two words per column: threshold and reach. */
 	readonly table: Uint32Array;
-	/** Each of the following holds one block. */
+	/** Each of these arrays holds one block. */
 	readonly words: Uint32Array;
 	readonly noise: Int32Array;
 	readonly values: Float64Array;

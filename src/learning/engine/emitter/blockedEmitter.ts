@@ -29,8 +29,8 @@ export class BlockedEmitter extends GraphEmitter {
 	readonly #inBlocks = new Map<string, string>();
 
 	/**
-	 * @param block channels, see channelBlock.ts
-	 * @param rows of the batch, a power of two
+	 * @param block channels per block (see channelBlock.ts)
+	 * @param rows the batch size, a power of two
 	 */
 	constructor(block: number, rows: number) {
 		super();
@@ -48,7 +48,7 @@ export class BlockedEmitter extends GraphEmitter {
 		const { windows, shape, filters } = convolution;
 		const [block, channels] = [this.#block, shape[2]];
 		if (!this.#fits(channels, filters)) return super.convolve(x, kernel, bias, convolution);
-		// Fewer channels than a block stay planes.
+		// Images with fewer channels than one block keep the planar layout.
 		const inner = channels < block ? 1 : block;
 		const split = this.reshape(kernel, [-1, channels / inner, inner, filters / block, block]);
 		const weights = this.reshape(this.transpose(split, [3, 1, 0, 2, 4]), [
@@ -69,7 +69,7 @@ export class BlockedEmitter extends GraphEmitter {
 		return this.#fromBlocks(output, filters);
 	}
 
-	/** Without strides it is a convolution with the kernel turned round. */
+	/** Without strides, the transpose is a convolution with the flipped kernel. */
 	override convolveTransposed(error: string, kernel: string, convolution: Convolution): string {
 		const { windows, shape, filters } = convolution;
 		const [height, width, channels] = shape;
@@ -88,9 +88,10 @@ export class BlockedEmitter extends GraphEmitter {
 	}
 
 	/**
-	 * An example's gradient is the convolution of each of its channels with its errors as the filters. So
-	 * channels are the batch here, and each example is a group, which sees nothing of the others. A block of
-	 * channels counts as one plane that many times as wide, over which the errors are spread by dilation.
+	 * An example's gradient is the convolution of each of its channels with its errors as filters. Channels
+	 * therefore act as the batch, and each example is a separate group, isolated from the others. A block of
+	 * channels is treated as one plane that is wider by the block size, and dilation spreads the errors across
+	 * it.
 	 */
 	kernelGradients(
 		x: string,
@@ -102,7 +103,7 @@ export class BlockedEmitter extends GraphEmitter {
 		const [rows, block, channels] = [this.#rows, this.#block, shape[2]];
 		const inner = channels % block === 0 ? block : 1;
 		const planes = channels / inner;
-		// Negative where the last windows leave pixels over, which are cut off.
+		// Negative if the last windows leave pixels uncovered. Those pixels are cropped.
 		const beyond = (side: 0 | 1) =>
 			(count[side] - 1) * strides[side] + size[side] - padding[side] - shape[side];
 		const widened = this.#widened(x, shape, inner, [padding[1], beyond(1)]);
@@ -131,7 +132,7 @@ export class BlockedEmitter extends GraphEmitter {
 		return blocks && this.sumSteps(this.reshape(blocks, [-1, pixels, this.#block]), pixels, channels);
 	}
 
-	/** Each block of channels of an example is a group as it lies. */
+	/** In the blocked layout, each channel block of an example is already a group. */
 	protected override pixelRowsOf(images: string): PixelRows<string> {
 		if (!this.#inBlocks.has(images)) return super.pixelRowsOf(images);
 		return {
@@ -155,7 +156,7 @@ export class BlockedEmitter extends GraphEmitter {
 		return output;
 	}
 
-	/** Values in the order [first, second, rest] to the order [second, first, rest], in any shape. */
+	/** Reorders values from [first, second, rest] to [second, first, rest], whatever their shape. */
 	#swapped(a: string, first: number, second: number): string {
 		return first === 1 || second === 1 ? a : this.transpose(this.reshape(a, [first, second, -1]), [1, 0, 2]);
 	}
@@ -164,7 +165,10 @@ export class BlockedEmitter extends GraphEmitter {
 		return filters % this.#block === 0 && (channels < this.#block || channels % this.#block === 0);
 	}
 
-	/** In blocks of `inner` channels, with columns of zeros at both sides; a negative number cuts columns off. */
+	/**
+	 * Returns images in blocks of `inner` channels, padded with zero columns on both sides. Negative padding
+	 * crops columns.
+	 */
 	#widened(
 		x: string,
 		[height, width, channels]: ImageSize,

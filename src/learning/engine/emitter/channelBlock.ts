@@ -11,7 +11,7 @@ import { conv2d } from "../rules/convolution.ts";
 import { BlockedEmitter } from "./blockedEmitter.ts";
 import { GraphEmitter } from "./graphEmitter.ts";
 
-/** Up to AVX2, and with AVX-512. */
+/** The channel block widths: 8 up to AVX2, and 16 with AVX-512. */
 const BLOCKS = [8, 16];
 const ROWS = 2;
 const CHANNELS = 32;
@@ -32,7 +32,10 @@ const INPUTS = [
 
 let found: Promise<number | undefined> | undefined;
 
-/** Channels of a block: the width at which those kernels give exactly what the general ones do, if any. */
+/**
+ * Returns the channel block width at which the blocked kernels exactly match the general ones, if there is
+ * one.
+ */
 export function channelBlock(): Promise<number | undefined> {
 	found ??= findBlock();
 	return found;
@@ -49,7 +52,7 @@ async function findBlock(): Promise<number | undefined> {
 	return undefined;
 }
 
-/** Forward and backward, on small whole numbers, whose sums are exact in any order. */
+/** Runs a forward and backward pass on small integers, whose sums are exact in any order. */
 async function convolved(ops: GraphEmitter): Promise<Float32Array> {
 	const pass = conv2d(TRIAL, {
 		ops,

@@ -109,7 +109,7 @@ export class GraphEmitter implements RowOperations<string> {
 	}
 
 	sumLast(a: string, length: number): string {
-		// Not ReduceSum: how that groups a row's terms depends on the row's alignment in memory.
+		// ReduceSum is avoided because the way it groups a row's terms depends on the row's memory alignment.
 		return this.emit("MatMul", [a, this.#ones([length, 1])]);
 	}
 
@@ -134,7 +134,7 @@ export class GraphEmitter implements RowOperations<string> {
 	}
 
 	matmul(a: string, b: string, transposed: { readonly a?: boolean; readonly b?: boolean } = {}): string {
-		// Gemm would transpose `a` itself, but anew for every 128 columns of `b`.
+		// Gemm could transpose `a` itself, but would repeat that for every 128 columns of `b`.
 		const left = transposed.a ? this.transpose(a, [1, 0]) : a;
 		return this.emit("Gemm", [left, b], { transB: transposed.b ? 1 : 0 });
 	}
@@ -275,10 +275,11 @@ export class GraphEmitter implements RowOperations<string> {
 		return this.emit("Where", [valid, this.constant(0), this.constant(Number.NaN)]);
 	}
 
-	/** Gives a value the name of a graph output. Its old name is gone: emit all nodes first. */
+	/** Renames a value to a graph output. The old name becomes invalid, so emit all nodes first. */
 	expose(value: string, name: string): void {
 		const isEmitted = this.nodes.some(({ output }) => output.includes(value));
-		// An Identity copies, so it is only for what has a name to keep: an input, a constant, another output.
+		// An Identity node copies, so use it only for values that must keep their name: inputs, constants and
+		// other outputs.
 		if (!isEmitted) {
 			this.nodes.push(onnxNode("Identity", [this.#exposed.get(value) ?? value], name));
 			return;
@@ -291,7 +292,10 @@ export class GraphEmitter implements RowOperations<string> {
 		}
 	}
 
-	/** The nodes that the outputs depend on, in order. The runtime would compute the others too. */
+	/**
+	 * Returns only the nodes that the outputs depend on, in order, because the runtime would also compute
+	 * unused ones.
+	 */
 	nodesFor(outputs: readonly OnnxValue[]): OnnxNode[] {
 		const needed = new Set(outputs.map(({ name }) => name));
 		const nodes: OnnxNode[] = [];
@@ -318,7 +322,7 @@ export class GraphEmitter implements RowOperations<string> {
 		return this.emit("And", [above, this.emit("LessOrEqual", [a, this.constant(count - 1)])]);
 	}
 
-	/** [height, width, channels, filters] in ONNX' order. */
+	/** Converts a [height, width, channels, filters] kernel to ONNX order. */
 	#filters(kernel: string): string {
 		return this.transpose(kernel, [3, 2, 0, 1]);
 	}
@@ -375,7 +379,7 @@ function windowAttributes({ size, strides, padding }: Windows): OnnxAttributes {
 	return { kernel_shape: size, strides, pads: padding };
 }
 
-/** The image is as large as its windows reach, plus what the last ones leave over. */
+/** The image size is the extent of its windows plus the pixels that the last windows leave uncovered. */
 function transposedAttributes(windows: Windows, shape: ImageSize): OnnxAttributes {
 	const { size, strides, count, padding } = windows;
 	const left = (side: 0 | 1) =>

@@ -1,15 +1,16 @@
 /**
- * Max pooling on matrices with a row for each pixel, [groups, pixels, columns].
+ * Max pooling on matrices with one row per pixel, [groups, pixels, columns].
  *
- * ONNX Runtime finds the places of maxima, and scatters to them, one value at a time. With a row for each
- * pixel, moving a window copies whole rows and all else is vector arithmetic. Groups and columns never meet, so
- * neither do examples. Pixels, windows and the offsets within a window are all counted row by row.
+ * ONNX Runtime finds the indices of maxima, and scatters to them, one value at a time. With one row per
+ * pixel, moving a window copies whole rows and the rest is vector arithmetic. Groups and columns never
+ * interact, so neither do examples. Pixels, windows and offsets within a window are all numbered in row-major
+ * order.
  */
 import { sizeOf, type Windows } from "../../shapes.ts";
 import type { ImageSize, Pooled, TensorOperations } from "../operations.ts";
 
 export interface RowOperations<T> extends TensorOperations<T> {
-	/** Rows of each matrix, by numbers known when the program is built. */
+	/** Selects rows of each matrix by indices known when the program is built. */
 	takeRows(a: T, rows: readonly number[]): T;
 	/** [groups, rows, columns] with a last row of zeros added to each group. */
 	withZeroRow(a: T): T;
@@ -21,7 +22,10 @@ export interface RowOperations<T> extends TensorOperations<T> {
 
 /** Each pixel of a window takes six nodes and two matrices. */
 const MAX_WINDOW_PIXELS = 9;
-/** Larger images come few to a chunk: their rows are too short to gain, and their tables long. */
+/**
+ * A chunk holds few images larger than this, so their rows are too short to benefit and their index tables
+ * are long.
+ */
 const MAX_IMAGE_PIXELS = 2 ** 14;
 
 /**
@@ -31,7 +35,7 @@ export function poolsByRows({ size }: Windows, [height, width]: ImageSize): bool
 	return sizeOf(size) <= MAX_WINDOW_PIXELS && height * width <= MAX_IMAGE_PIXELS;
 }
 
-/** Images to [groups, pixels, columns] and back. */
+/** Converts images to [groups, pixels, columns] and back. */
 export interface PixelRows<T> {
 	/** The number of columns, unless it depends on the batch. */
 	readonly columns?: number;
@@ -67,7 +71,8 @@ export function maxPoolByRows<T>(
 	return {
 		output: layout.from(largestSoFar.at(-1)!, pooled),
 		backward: (error) => {
-			// The last offset that beat all before it takes the error, and leaves exactly zero.
+			// The last offset that exceeded all earlier ones receives the error, leaving exactly zero for the
+			// others.
 			let left = layout.to(error, pooled);
 			const parts: T[] = [];
 			for (let offset = values.length - 1; offset > 0; offset--) {
@@ -90,7 +95,7 @@ function tiles({ size, strides, count }: Windows, shape: ImageSize): boolean {
 	return [0, 1].every((side) => strides[side] === size[side] && count[side]! * size[side]! === shape[side]);
 }
 
-/** The errors of each offset of tiling windows, put in the order of the pixels. */
+/** Reorders the per-offset errors of tiling windows into pixel order. */
 function interleaved<T>(
 	ops: RowOperations<T>,
 	byOffset: readonly T[],
@@ -104,7 +109,7 @@ function interleaved<T>(
 	return ops.concat(lines, 1);
 }
 
-/** The errors of each offset, added into their pixels. */
+/** Accumulates the per-offset errors into their pixels. */
 function addedUp<T>(
 	ops: RowOperations<T>,
 	[first, ...others]: readonly T[],
@@ -133,9 +138,9 @@ function pixelsByOffset({ size, strides, count, padding }: Windows, shape: Image
 }
 
 /**
- * Turns adding rows into pixels into a sum of gathers, whose order is fixed on any number of threads.
+ * Turns a scatter-add of rows into a sum of gathers, whose order is the same for any number of threads.
  * @param targets the pixel that each row is added to; undefined for the row of zeros
- * @returns [terms][pixels]: the row to take
+ * @returns the row to gather, indexed [term][pixel]
  */
 function sourceRows(targets: readonly (number | undefined)[], pixels: number): number[][] {
 	const terms: number[][] = [];

@@ -7,8 +7,9 @@ import type { LayerContext, LayerPass, ParameterGradient } from "./layerRule.ts"
 import { instantiated, positional } from "./perExample.ts";
 
 /**
- * A convolution is the product of its kernel with the image's windows, unfolded: U of d = height x
- * width x channels of a window by T positions, e of p filters by T. So G = U e^T, a sum over positions.
+ * A convolution is the product of its kernel with the image's unfolded windows. U is d x T, for d = height x
+ * width x channels of a window and T positions, and e is p x T, for p filters. The gradient is G = U e^T, a
+ * sum over positions.
  */
 export function conv2d<T>(layer: LayerOf<"conv2d">, context: LayerContext<T>): LayerPass<T> {
 	const { ops, input, parameters } = context;
@@ -52,7 +53,9 @@ export function conv2d<T>(layer: LayerOf<"conv2d">, context: LayerContext<T>): L
 	};
 }
 
-/** One filter a channel: G is the product of each window offset's pixels with e, summed over positions. */
+/**
+ * With one filter per channel, G is the product of each window offset's pixels with e, summed over positions.
+ */
 export function depthwiseConv2d<T>(
 	layer: LayerOf<"depthwiseConv2d">,
 	context: LayerContext<T>,
@@ -119,8 +122,8 @@ function unfold<T>(ops: TensorOperations<T>, input: T, windows: Windows, shape: 
 					Array.from({ length }, (_, offset) => part(offset)),
 					1,
 				);
-	// One side after the other: the short pieces of rows are cut once for each column of a window, and
-	// the bulk is copied in whole planes.
+	// Unfold one axis at a time, so that short row segments are sliced only once per window column and most
+	// data is copied in whole planes.
 	const height = padding[0] + shape[0] + padding[2];
 	const across: Windows = { ...windows, strides: [1, strides[1]], count: [height, count[1]] };
 	const down: Windows = { ...windows, strides: [strides[0], 1] };

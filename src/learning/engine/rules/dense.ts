@@ -3,8 +3,8 @@ import type { LayerOf } from "../../layers.ts";
 import type { LayerContext, LayerPass } from "./layerRule.ts";
 
 /**
- * More than all that a sum of up to 2^20 squares can lose to float32 underflow (2^-126 each). Without
- * it, a record with enormous features and a tiny error has a measured norm of zero and escapes clipping.
+ * An upper bound on what a sum of up to 2^20 squares can lose to float32 underflow (2^-126 each). Without it,
+ * a record with huge features and a tiny error would have a measured norm of zero and escape clipping.
  */
 const SQUARE_UNDERFLOW = 2 ** -106;
 
@@ -31,8 +31,8 @@ export function dense<T>(layer: LayerOf<"dense">, context: LayerContext<T>): Lay
 						return ops.multiply(withBias, ops.add(ops.squaredNorm(error, layer.units), underflow));
 					},
 					sum: (rows) => {
-						// A weight of zero is not enough for a bad row: 0 * NaN is NaN, and a matrix product would
-						// spread it over the whole sum. Both factors of the product lose the row.
+						// A zero weight does not remove a non-finite row: 0 * NaN is NaN, and the matrix product would
+						// spread it across the sum. The row is therefore zeroed in both factors.
 						const kept = rows ? ops.keepFiniteRows(rows.finiteTest, input) : input;
 						const scaled = rows
 							? ops.keepFiniteRows(rows.finiteTest, ops.multiply(error, rows.factor))

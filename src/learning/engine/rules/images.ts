@@ -47,7 +47,7 @@ export function flatten<T>({ ops, input, shape }: LayerContext<T>): LayerPass<T>
 	};
 }
 
-/** Tensors of one example in row-major order, channels last, as they are outside the engine. */
+/** Flattens each example to row-major, channels-last order, the layout used outside the engine. */
 function toRows<T>(ops: TensorOperations<T>, input: T, shape: TensorShape): T {
 	if (shape.length === 1) return input;
 	const ordered = shape.length === 3 && !isPlane(shape) ? ops.transpose(input, [0, 2, 3, 1]) : input;

@@ -23,7 +23,7 @@ export interface LayerContext<T> {
 	nextDropoutMask(): T | undefined;
 }
 
-/** The forward pass of one layer, and how to go back through it. */
+/** The output of one layer's forward pass, and its backward pass. */
 export interface LayerPass<T> {
 	readonly output: T;
 	backward(error: T): LayerGradient<T>;
@@ -38,7 +38,9 @@ export interface LayerGradient<T> {
 
 /** The gradients of every example with respect to one or several consecutive parameter tensors. */
 export interface ParameterGradient<T> {
-	/** |G|^2 per example, [rows, 1], never less than the truth by more than rounding; see README.md. */
+	/**
+	 * |G|^2 per example, [rows, 1]. It underestimates the true value by at most rounding error; see README.md.
+	 */
 	squaredNorm(): T;
 	/** Sum over the examples of c G, or of G; one tensor for each parameter. */
 	sum(rows?: RowFactors<T>): T[];
@@ -48,6 +50,9 @@ export interface ParameterGradient<T> {
 export interface RowFactors<T> {
 	/** [rows, 1]; 0 for rows that are left out. */
 	readonly factor: T;
-	/** [rows, 1]; rows where this is not finite are left out: what they hold must not reach the sum, 0 times NaN is NaN. */
+	/**
+	 * [rows, 1]. Rows where this is not finite are dropped. Their values must not reach the sum, because 0
+	 * times NaN is NaN.
+	 */
 	readonly finiteTest: T;
 }

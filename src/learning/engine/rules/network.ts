@@ -11,7 +11,10 @@ import { groupNorm, layerNorm } from "./normalization.ts";
 import { activation, dropout } from "./pointwise.ts";
 import { recurrent } from "./recurrent.ts";
 
-/** The forward pass through the layers; `context` is that of the first, its parameters those of all. */
+/**
+ * Runs the forward pass through the layers. `context` describes the first layer's input and holds the
+ * parameters of all layers.
+ */
 export function chain<T>(
 	described: readonly Layer[],
 	context: LayerContext<T>,
@@ -86,7 +89,7 @@ function passOf<T>(layer: Layer, context: LayerContext<T>): LayerPass<T> {
 	}
 }
 
-/** The input, projected if need be, plus what the inner layers make of it. */
+/** Adds the output of the inner layers to the input, which is projected if necessary. */
 function residual<T>(block: LayerOf<"residual">, context: LayerContext<T>): LayerPass<T> {
 	const { ops, input, shape, parameters } = context;
 	const inner = chain(block.layers, context);

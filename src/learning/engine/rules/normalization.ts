@@ -60,7 +60,7 @@ export function groupNorm<T>(
 	};
 }
 
-/** Each row of [rows, width] to mean 0 and variance 1, and the way back for errors. */
+/** Normalizes each row of [rows, width] to mean 0 and variance 1, and provides the backward pass. */
 function normalize<T>(ops: TensorOperations<T>, rows: T, width: number, epsilon: number) {
 	const share = ops.constant(1 / width);
 	const mean = (x: T) => ops.multiply(ops.sumLast(x, width), share);

@@ -8,8 +8,8 @@ import type { TensorOperations } from "../operations.ts";
 import type { ParameterGradient } from "./layerRule.ts";
 
 /**
- * More than all that the sums of up to 5e7 products below can lose to float32 underflow: 2^-126 each,
- * times at most 2^10 positions where a lost dot product is multiplied on.
+ * An upper bound on what the sums of up to 5e7 products below can lose to float32 underflow: 2^-126 each,
+ * times at most 2^10 positions where a lost dot product is multiplied further.
  */
 const SQUARE_UNDERFLOW = 2 ** -90;
 /** Half a unit in the last place of float32, relative. */
@@ -96,8 +96,8 @@ export function positional<T>(
 				rows.finiteTest,
 				ops.multiply(ops.reshape(e, [-1, positions * p]), rows.factor),
 			);
-			// An example's terms may be far larger than their sum, which alone is bounded: float32 would
-			// round them by more than the plan allows for a sum of clipped gradients.
+			// Only an example's sum is bounded, and its individual terms may be far larger. In float32, their
+			// rounding error would exceed what the plan allows for a sum of clipped gradients.
 			return [ops.reshape(ops.wideMatmul(ops.reshape(kept, [-1, d]), ops.reshape(scaled, [-1, p])), shape)];
 		},
 	};

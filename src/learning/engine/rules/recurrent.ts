@@ -21,11 +21,11 @@ interface CellStep<T> {
 	readonly next: State<T>;
 	/** The GRU's reset gate times h, which is the input of the candidate's recurrent kernel. */
 	readonly resetHidden?: T;
-	/** From errors of the next state to those of the gates' inputs and of the state before. */
+	/** Maps errors of the next state to errors of the gate inputs and of the previous state. */
 	backward(error: State<T>): { readonly gates: T; readonly state: State<T> };
 }
 
-/** One step of a cell: from the gates' part of the input and the state before. */
+/** Computes one step of a cell from the input's contribution to the gates and the previous state. */
 type Cell<T> = (fromInput: T, state: State<T>) => CellStep<T>;
 
 export function recurrent<T>(
@@ -201,7 +201,7 @@ function lstmCell<T>(ops: TensorOperations<T>, units: number, kernel: T): Cell<T
 	};
 }
 
-/** The gradient of a matrix whose left and right columns have gradients of their own. */
+/** Combines the separate gradients of a matrix's left and right columns. */
 function sideBySide<T>(
 	ops: TensorOperations<T>,
 	left: ParameterGradient<T>,

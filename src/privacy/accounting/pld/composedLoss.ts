@@ -223,7 +223,7 @@ interface Scan {
 
 /** The node at which {@link descend} stopped, with the `excess` and `sum` of the node above it. */
 interface Descended {
-	/** Undefined below the window. */
+	/** The loss, or undefined below the window. */
 	readonly loss: number | undefined;
 	readonly isExceeded: boolean;
 	readonly excessAbove: number;

@@ -156,7 +156,7 @@ function frequenciesOf({ logModulusFrom, size, logTail }: StepSpectrum, count: n
 function raised({ logModulus, phase, size }: StepSpectrum, count: number, frequencies: number): Complexes {
 	const power = { re: new Float64Array(frequencies), im: new Float64Array(frequencies) };
 	for (let k = 0; k < frequencies; k++) {
-		// The lowest and the highest frequency are their own negatives.
+		// The lowest and highest frequencies are their own negatives.
 		const signs = k === 0 || 2 * k === size ? 1 : 2;
 		const modulus = (signs * Math.exp(count * logModulus[k]!)) / size;
 		power.re[k] = modulus * Math.cos(count * phase[k]!);
