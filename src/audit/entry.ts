@@ -60,7 +60,7 @@ export type Entry<Type extends EntryType = EntryType> = NewEntry<Type> & Stamp;
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
 /**
- * The leaf of an entry. Facts that its type does not declare are left out.
+ * Encodes an entry as a leaf, omitting facts that its type does not declare.
  * @throws AlthingError `audit.bad_entry`
  */
 export function encodeEntry(entry: Entry): Uint8Array {

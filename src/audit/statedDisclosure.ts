@@ -1,6 +1,6 @@
 /**
- * A disclosure statement in words, as the RPC and the audit log carry it. Approval pages, `job show`, model cards and
- * compliance reports all print these texts, so they cannot disagree.
+ * The text of a disclosure statement, as carried by the RPC and the audit log. Approval pages, `job show`,
+ * model cards and compliance reports all print these texts, so they cannot disagree.
  */
 import type { z } from "zod";
 import type { statedDisclosureSchema } from "./statedDisclosureSchema.ts";

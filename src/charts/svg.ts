@@ -19,7 +19,7 @@ export interface TextStyle {
 	readonly isBold?: boolean;
 	/** Longer text is truncated, and shown in full in a tooltip. */
 	readonly widthPx?: number;
-	/** Counterclockwise, around its anchor. */
+	/** Counterclockwise rotation around the anchor. */
 	readonly turnDegrees?: number;
 }
 

@@ -53,7 +53,7 @@ export function assessEvidence(log: Evidence, request: AssessmentRequest): Asses
 	};
 }
 
-/** @param results of the checks that have run so far */
+/** @param results the results of the checks that have run so far */
 function assessLaw(
 	examined: Examined,
 	integrity: LogIntegrity,
@@ -67,7 +67,7 @@ function assessLaw(
 		return results[key];
 	};
 	const controls = catalog.map((control): ControlResult => {
-		// An exclusion is an entry too: a log that fails verification cannot excuse itself.
+		// Exclusions are log entries too, so they are ignored if the log fails verification.
 		const exclusion = integrity.verified
 			? (exclusionOf(log, law) ?? exclusionOf(log, control.id))
 			: undefined;

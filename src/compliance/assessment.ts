@@ -46,11 +46,11 @@ export type EntryRange = readonly [first: number, last: number];
 
 export interface CheckResult {
 	readonly id: string;
-	/** The kind of evidence that it reads, e.g. `log.budget`. */
+	/** The kind of evidence that the check reads, such as `log.budget`. */
 	readonly evidence: string;
 	/** The OSCAL method: `EXAMINE` for configuration and entries, `TEST` for measurements. */
 	readonly method: "EXAMINE" | "TEST";
-	/** Exactly what is tested. */
+	/** A precise statement of what the check tests. */
 	readonly text: string;
 	readonly outcome: "passed" | "failed" | "no_evidence";
 	/** The finding, in one sentence. May contain user-chosen names. */
@@ -118,7 +118,7 @@ export interface OrganizationProfile {
 	readonly name: string;
 	/** ISO 3166-1 alpha-2. */
 	readonly country: string;
-	/** In the laws' words: `controller`, `covered_entity`, `business`, ... */
+	/** Roles as the laws name them: `controller`, `covered_entity`, `business`, ... */
 	readonly roles: readonly string[];
 	/** Contact details of the privacy office, not of an individual. */
 	readonly contact: string;

@@ -34,8 +34,9 @@ export function statesOrder(description: DatasetSchema): boolean {
 }
 
 /**
- * The order of a headerless file: `columnOrder`, or else the features as the schema lists them, then the label.
- * Undefined for a schema that counts its features or has a key: labels and keys come first as often as last.
+ * Returns the column order of a headerless file: `columnOrder`, or else the schema's features followed by the
+ * label. Returns undefined for a schema that only counts its features or has a key, because labels and keys
+ * come first as often as last.
  */
 export function columnOrderOf(description: DatasetSchema): readonly string[] | undefined {
 	const { columnOrder, features, key } = description;

@@ -12,7 +12,7 @@ export interface ColumnChunk {
 	readonly rows: number;
 	/** The index of the chunk's first record in the source, if parts are read out of order. */
 	readonly first?: number;
-	/** One array per feature column, of the codes that features/featureEncoder.ts takes. */
+	/** One array per feature column, holding the codes that features/featureEncoder.ts accepts. */
 	readonly columns: readonly Float64Array[];
 	/** Numeric labels or class indices, with -1 for an unlisted class and NaN for a missing label. */
 	readonly labels: Float64Array;

@@ -25,8 +25,8 @@ export class OccurrenceCounter {
 	}
 
 	/**
-	 * @param first and `second` are the halves of a hash, each uniform in [0, 2^48)
-	 * @returns how often the hash was added before
+	 * @param first with `second`, the two halves of a hash, each uniform in [0, 2^48)
+	 * @returns how many times the hash was added before
 	 */
 	add(first: number, second: number): number {
 		if (this.#distinct >= (MAX_LOAD * this.#table.length) / SLOT_WORDS) this.#grow();

@@ -4,7 +4,7 @@ const NAMED_RECORDS = 3;
 
 export class RecordTally {
 	count = 0;
-	/** Numbers of the first records, from 1. */
+	/** The 1-based numbers of the first records. */
 	readonly first: number[] = [];
 
 	/** @param record its number, from 1 */

@@ -4,13 +4,12 @@ import { MODEL_LIMITS } from "./layers.ts";
 import { type Model, parameterLayout } from "./model.ts";
 
 /**
- * For an example's gradient g:
- * - `flat`: g min(1, C / |g|) (Abadi et al. 2016, arXiv:1607.00133);
- * - `automatic`: g C / (|g| + 0.01), always scaled, so that C only scales the noise along (Bu et al.
- *   2022, arXiv:2206.07136);
- * - `perLayer`: each layer's part of g clipped separately to its own norm (McMahan et al. 2018,
- *   arXiv:1710.06963); `norms` has one for each layer with parameters, in order, a residual block
- *   counting as one layer.
+ * The clipping modes, for an example's gradient g:
+ * - `flat`: g min(1, C / |g|) (Abadi et al. 2016, arXiv:1607.00133).
+ * - `automatic`: g C / (|g| + 0.01). The gradient is always rescaled, so C only sets the common scale of the
+ *   gradients and the noise (Bu et al. 2022, arXiv:2206.07136).
+ * - `perLayer`: each layer's part of g is clipped to its own norm (McMahan et al. 2018, arXiv:1710.06963).
+ *   `norms` has one entry per layer with parameters, in order. A residual block counts as one layer.
  *
  * No example contributes more than {@link contributionBound} to the sum.
  */

@@ -1,4 +1,7 @@
-/** Floating-point vectors as little-endian bytes: the one form in which they are hashed, stored and exported. */
+/**
+ * Encodes floating-point vectors as little-endian bytes, the only form in which they are hashed, stored and
+ * exported.
+ */
 import { AlthingError } from "../../crypto/error.ts";
 
 /** Whether the host byte order matches the stored one, which saves a copy of each vector. */

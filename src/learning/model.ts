@@ -226,7 +226,8 @@ export function requireParameterCount(model: Model, length: number): void {
 
 /** Canonical SHA-256 of the description (32 bytes): equal on every node for equal models. */
 export function modelHash(model: Model): Uint8Array {
-	// What is learned from which records is not part of a network that another process computes.
+	// For a network that runs in another process, the hash covers only the tensors, not the task or the
+	// records.
 	if (model.tensors !== undefined)
 		return hashFields("althing/model/tensors/v1", encodeCanonical(model.tensors as never));
 	return hashFields("althing/model/v1", encodeCanonical(parseModel(model)));

@@ -66,15 +66,16 @@ export function initialOptimizerState(settings: OptimizerSettings, parameterCoun
 }
 
 /**
- * One step: heavy-ball gradient descent (Polyak, 1964), v <- momentum v + g, p <- p - learningRate v,
- * or an adaptive rule: p <- p - learningRate m / (sqrt(v) + epsilon), with the bias corrections of Adam
- * (Kingma, Ba 2015, algorithm 1) for what decays.
- *
- * @param gradient the estimate of the mean gradient; for FedAvg the pseudo-gradient, which is minus the mean delta
- * @param inPlace writes the results over the arguments, which are lost when this throws; otherwise they are left as they are
- * @returns new parameters and state
- * @throws AlthingError `learning.invalid_optimizer`, `learning.parameter_count`, or `learning.not_finite`
- *   when the gradient or the result is not finite: the step is then not taken.
+ * Applies one optimizer step. Heavy-ball gradient descent (Polyak, 1964) computes v <- momentum v + g, p <- p
+ * - learningRate v. An adaptive rule computes p <- p - learningRate m / (sqrt(v) + epsilon), with Adam's bias
+ * correction (Kingma, Ba 2015, algorithm 1) for the moments that decay.
+ * @param gradient the estimate of the mean gradient; for FedAvg the pseudo-gradient, which is minus the mean
+ *   delta
+ * @param inPlace overwrites the arguments with the results, so they are lost if this throws; otherwise they
+ *   are unchanged
+ * @returns the new parameters and state
+ * @throws AlthingError `learning.invalid_optimizer`, `learning.parameter_count`, or `learning.not_finite` if
+ *   the gradient or the result is not finite, in which case the step is not taken.
  */
 export function applyGradient(
 	settings: OptimizerSettings,
@@ -112,7 +113,10 @@ function sameLengths({ velocity, squares }: Moments): Moments {
 	};
 }
 
-/** Turns a block of the gradient into the direction that its parameters are moved against, and writes its next moments. */
+/**
+ * Turns a block of the gradient into the direction that is subtracted from its parameters, and writes the
+ * updated moments.
+ */
 type Move = (
 	settings: OptimizerSettings,
 	state: OptimizerState,
@@ -226,7 +230,7 @@ const stateSchema = z.strictObject({
 export function decodeOptimizerState(bytes: Uint8Array): OptimizerState {
 	const parsed = stateSchema.safeParse(decodeCanonical(bytes, bytes.length));
 	if (parsed.success) {
-		// Copies of the encoding's own.
+		// The decoder returns its own copies, so these arrays do not alias `bytes`.
 		const velocity = float32InBytes(parsed.data.velocity);
 		const squares = parsed.data.squares === undefined ? {} : { squares: float32InBytes(parsed.data.squares) };
 		if (allFinite(velocity) && allFinite(squares.squares ?? new Float32Array()))

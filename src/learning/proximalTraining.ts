@@ -28,9 +28,9 @@ export interface ProximalPlan extends Pick<LocalTrainingPlan, "epochs" | "batchS
 }
 
 /**
- * For each batch: theta approaches argmin f(theta; batch) + lambda/2 |theta - w|^2 by gradient steps,
- * from the theta before, then w <- w - learningRate lambda (w - theta).
- * @returns the difference of w, and the last theta: the personal model
+ * For each batch, gradient steps from the previous theta approximate argmin f(theta; batch) + lambda/2 |theta
+ * - w|^2, and then w <- w - learningRate lambda (w - theta).
+ * @returns the change in w, and the last theta, which is the personal model
  * @throws AlthingError `learning.invalid_argument`, `learning.not_finite`
  */
 export async function trainByProximalModels(

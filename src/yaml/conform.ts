@@ -60,7 +60,7 @@ class SchemaWalk {
 		if (isSeq(node)) for (const item of node.items) this.#merged(item, forms);
 	}
 
-	/** The texts under a key: a mapping's own first, then those of the mappings that it merges. */
+	/** Returns the texts under a key: first the mapping's own, then those of the mappings that it merges. */
 	#textsUnder(node: unknown, name: string): string[] {
 		const mapping = this.#resolved(node);
 		if (!isMap(mapping)) return [];
@@ -94,7 +94,7 @@ function scalarValue(scalar: Scalar, forms: readonly Form[]): unknown {
 	if (!takesText) return value;
 	if (value === null)
 		return source === "" || forms.some(({ type }) => type === "null") ? null : nullAsText(scalar, forms);
-	// Categories are numbers or texts. As numbers, 01 and 250.10 would name other categories.
+	// Categories are numbers or strings. Read as numbers, 01 and 250.10 would name different categories.
 	const isKept = accepts(forms, typeof value as "number" | "boolean") && String(value) === source;
 	return isKept ? value : source;
 }

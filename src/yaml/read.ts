@@ -15,7 +15,7 @@ import { parseYaml, YamlSyntaxError } from "./parse.ts";
 import { type LocatedIssue, located } from "./problems.ts";
 import { repairedTexts, withNewlines } from "./typing.ts";
 
-/** For files whose content is checked later. */
+/** A schema for files whose content is validated later. */
 export const ANY_MAPPING = z.looseObject({}, "The file must hold a mapping of keys to values.");
 
 /** A problem in a file. Line and column are 1-based. */

@@ -7,7 +7,8 @@ export type Form = z.core.$ZodTypes["_zod"]["def"];
 
 /**
  * Unwraps defaults, pipes and unions.
- * @param tagOf the value under a discriminator key, given the allowed ones; selects among a discriminated union
+ * @param tagOf returns the value of a discriminator key, given the allowed values, to select a member of a
+ *   discriminated union
  */
 export function formsOf(
 	schema: Schema,

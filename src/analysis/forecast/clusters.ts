@@ -23,7 +23,7 @@ export function clusters(description: DatasetSchema, rows: number): (separation:
 	return (separation) => {
 		const random = seededRandomForTests(1);
 		const features = scattered.features.map((own, at, all) => {
-			// The first record of each class.
+			// The first record of each class serves as its prototype.
 			const prototype = all[at % (classes * width)]!;
 			if (isNumber[at % width] && !Number.isNaN(prototype)) return own + separation * (prototype - own);
 			return random() < separation ? prototype : own;

@@ -77,7 +77,7 @@ export async function forecastFromEarlier(
 	};
 }
 
-/** @param ceiling the job's accuracy without noise, as the caller knows or believes it */
+/** @param ceiling the job's known or assumed accuracy without noise */
 export function forecastFromCeiling(job: SizedJob, ceiling: number, hasTime: HasTime): Promise<Forecast> {
 	const accuracy = releasedResult(ceiling, {
 		heldOutRecords: heldOutBeside(job.trainingRecords),

@@ -100,7 +100,10 @@ export function releasedResult(value: number, precision: ReleasePrecision): Esti
 	);
 }
 
-/** `held`: the result is in the band. `undecided`: it is not, but its own interval reaches into it. */
+/**
+ * Returns `held` if the result is in the band, `undecided` if only its interval overlaps the band, and
+ * `missed` otherwise.
+ */
 export function verdictOn(
 	band: readonly number[],
 	{ value, interval }: Estimated,

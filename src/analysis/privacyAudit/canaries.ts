@@ -81,7 +81,7 @@ export function plantCanaries(
 	planted.forEach((canary, i) => {
 		labels[train.rows + i] = -1 - canary;
 	});
-	// The canaries have no lots, so all records are placed in a cycle by their inputs.
+	// The canaries have no lots, so every record's place in a participation cycle is derived from its inputs.
 	const { lots: _, ...named } = train;
 	const combined: Dataset = { ...named, features, labels, rows: train.rows + planted.length };
 	return { ...data, train: combined };
@@ -145,7 +145,10 @@ export class CanaryTrainer implements Trainer {
 		return { ...result, examples: batch.rows };
 	}
 
-	/** The clipped gradient of one example canary at `parameters`: what the attacker looks for. */
+	/**
+	 * Returns the clipped gradient of one example canary at `parameters`, which is the signal that the attacker
+	 * looks for.
+	 */
 	async gradientOf(
 		{ features, label }: ExampleCanary,
 		parameters: Float32Array,

@@ -1,27 +1,28 @@
 /**
- * A lower bound on epsilon from one run of the mechanism (Steinke, Nasr, Jagielski 2023,
- * "Privacy auditing with one training run", arXiv 2305.08846, Theorem 3.1 and its delta term).
+ * A lower bound on epsilon from one run of the mechanism (Steinke, Nasr, Jagielski 2023, "Privacy auditing
+ * with one training run", arXiv 2305.08846, Theorem 3.1 and its delta term).
  *
- * m canaries are put into the training data independently with probability 1/2; the auditor
- * guesses for some of them whether they were. Under (epsilon, delta)-DP no guesser, however
- * clever, is right more often than the bound below.
+ * Each of m canaries is included in the training data independently with probability 1/2, and the auditor
+ * guesses the membership of some of them. Under (epsilon, delta)-DP, no guessing strategy is correct more
+ * often than the bound below allows.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { logBinomialMass, logBinomialUpperTail } from "./binomial.ts";
 import { requireSignificance } from "./clopperPearson.ts";
 
 export interface Guesses {
-	/** m: canaries whose membership was a fair coin. */
+	/** m: the number of canaries, each included by a fair coin flip. */
 	readonly canaries: number;
-	/** r: how many of them were guessed, at most m. */
+	/** r: the number of guesses, at most m. */
 	readonly guesses: number;
 	/** v: the number of correct guesses. */
 	readonly correct: number;
 }
 
 /**
- * Probability, at most, of that many right guesses or more if the run is (epsilon, delta)-DP:
- * P[Bin(r, p) >= v] + 2 m delta max_i (P[Bin >= v - i] - P[Bin >= v]) / i, p = 1 / (1 + e^-epsilon).
+ * Returns an upper bound on the probability of at least this many correct guesses if the run is (epsilon,
+ * delta)-DP: P[Bin(r, p) >= v] + 2 m delta max_i (P[Bin >= v - i] - P[Bin >= v]) / i, p = 1 / (1 +
+ * e^-epsilon).
  * @param epsilon >= 0
  * @param delta in [0, 1)
  * @throws AlthingError `audit.bad_argument`

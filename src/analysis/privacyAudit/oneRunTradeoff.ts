@@ -15,8 +15,8 @@ import { type Guesses, largestRefuted, requireGuesses } from "./oneRun.ts";
 export type MinFalsePositiveRate = (truePositiveRate: number) => number;
 
 /**
- * Whether that many right guesses have a probability below `significance` for every mechanism
- * with this trade-off curve.
+ * Whether this many correct guesses have probability below `significance` for every mechanism with this
+ * trade-off curve.
  * @throws AlthingError `audit.bad_argument`
  */
 export function refutesTradeoff(

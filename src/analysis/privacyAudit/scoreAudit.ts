@@ -29,7 +29,7 @@ export interface ScoreClaim {
 
 interface OneRunBound extends Guesses {
 	readonly epsilonLower: number;
-	/** The claimed curve as a whole is refuted. */
+	/** Whether the claimed curve as a whole is refuted. */
 	readonly refutesClaim: boolean;
 }
 
@@ -88,7 +88,7 @@ function oneRunBound(
 ): OneRunBound {
 	const canaries = scores.length;
 	const byScore = [...scores.keys()].sort((a, b) => scores[b]! - scores[a]!);
-	// Two tests for each share: of the delta's epsilon, and of the curve.
+	// Each fraction of guesses is tested twice: against the epsilon at delta, and against the curve.
 	const each = significance / (2 * GUESSED_SHARES.length);
 	let best: OneRunBound = { canaries, guesses: 0, correct: 0, epsilonLower: 0, refutesClaim: false };
 	for (const share of GUESSED_SHARES) {

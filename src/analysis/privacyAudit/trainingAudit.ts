@@ -61,7 +61,7 @@ export interface TrainingAudit extends ScoreAudit {
 	readonly delta: number;
 	/** The largest applicable lower bound. If canaries interact, only `oneRun` applies. */
 	readonly epsilonLower: number;
-	/** The claim does not hold, with confidence 1 - significance. */
+	/** Whether the claim is refuted, with confidence 1 - significance. */
 	readonly violated: boolean;
 }
 
@@ -101,9 +101,9 @@ export function claimOf(spec: ResolvedJobSpec, plan: TrainingPlan, rounds: numbe
 
 /**
  * Trains once with canaries and audits the claim.
- * @param significance probability of calling a sound run a violation, in (0, 1)
- * @throws AlthingError `audit.unsupported` for a mechanism whose rounds this attacker cannot read,
- *   and whatever training throws
+ * @param significance the probability of reporting a violation for a sound run, in (0, 1)
+ * @throws AlthingError `audit.unsupported` for a mechanism whose rounds this attacker cannot read, and any
+ *   training error
  */
 export async function auditTraining(
 	run: TrainingRun,

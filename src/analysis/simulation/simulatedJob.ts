@@ -31,7 +31,7 @@ export function unsimulatedKey(job: Specification): string | undefined {
 }
 
 /**
- * @param job resolved
+ * @param job a resolved specification
  * @throws AlthingError `analysis.unsupported`
  */
 export function simulatedJob(job: Specification): SimulatedJob {

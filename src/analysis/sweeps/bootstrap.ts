@@ -3,7 +3,7 @@ import { seededRandomForTests } from "../../data/testnetPartition.ts";
 
 const RESAMPLES = 500;
 
-/** A statistic of each of many samples that are drawn from this one, with replacement. */
+/** Computes a statistic on each of many resamples, drawn from `sample` with replacement. */
 export function bootstrap<Item, Value>(
 	sample: readonly Item[],
 	statistic: (resample: Item[]) => Value,

@@ -14,7 +14,7 @@ export interface Curve extends Pick<Race, "tried" | "refused"> {
 	readonly withoutPrivacy: Estimate;
 }
 
-/** @throws AlthingError `analysis.bad_sweep`, `analysis.unsupported`, and what trials throw */
+/** @throws AlthingError `analysis.bad_sweep`, `analysis.unsupported`, and any error from a trial */
 export async function curveOf(sweep: Sweep, effort: Effort): Promise<Curve> {
 	const candidates = candidatesOf(sweep.space, effort.candidates, writtenSetting(sweep.job));
 	const { winners, tried, refused } = await race(sweep, "search", fieldsOf(sweep, candidates));

@@ -45,7 +45,7 @@ export async function paretoOf(sweep: Sweep, effort: Effort): Promise<Pareto> {
 	};
 }
 
-/** The points that no other matches in both epsilon and score, by ascending epsilon. */
+/** Returns the points that no other point dominates in both epsilon and score, by ascending epsilon. */
 export function frontierOf(points: readonly Point[]): Point[] {
 	const frontier: Point[] = [];
 	for (const point of points.toSorted((a, b) => a[0] - b[0] || b[1] - a[1]))

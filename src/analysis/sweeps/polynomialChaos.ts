@@ -7,7 +7,7 @@ import { dot } from "../../techniques/training/robustness/vectors.ts";
 export interface Term {
 	/** The degree in each factor; all 0 for the constant term. */
 	readonly degrees: readonly number[];
-	/** Its value at each point. */
+	/** The term's value at each point. */
 	readonly column: Float64Array;
 }
 
@@ -21,7 +21,7 @@ const NEGLIGIBLE = 1e-9;
 /** Keeps the equations solvable where a resample has lost all points of some value. */
 const RIDGE = 1e-9;
 
-/** @param levels by factor: how many values it has, or Infinity */
+/** @param levels the number of values of each factor, or Infinity */
 export function minPoints(levels: readonly number[]): number {
 	return POINTS_PER_TERM * degreesUpTo(KEPT_DEGREE, levels).length;
 }

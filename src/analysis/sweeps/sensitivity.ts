@@ -14,7 +14,10 @@ interface Influence {
 	readonly parameter: Parameter;
 	readonly firstOrder: Share;
 	readonly total: Share;
-	/** The mean score of the trials near each value, whatever the other parameters were. Ascending by value. */
+	/**
+	 * The mean score of the trials near each value, regardless of the other parameters. Sorted by ascending
+	 * value.
+	 */
 	readonly mainEffect: readonly { readonly value: number; readonly score: number }[];
 }
 
@@ -32,8 +35,9 @@ export interface Sensitivity {
 const BINS_OF_RANGE = 5;
 
 /**
- * @param samples trials, each of another setting and seed
- * @throws AlthingError `analysis.bad_sweep` where nothing varies, samples are too few, or nodes would refuse a setting
+ * @param samples the number of trials, each with a different setting and seed
+ * @throws AlthingError `analysis.bad_sweep` if nothing varies, there are too few samples, or nodes would
+ *   refuse a setting
  */
 export async function sensitivityOf(sweep: Sweep, samples: number): Promise<Sensitivity> {
 	const { space } = sweep;

@@ -81,10 +81,10 @@ function withoutPrivacy(job: SimulatedJob): object {
 }
 
 /**
- * A job file states epsilon, and nodes derive the noise. For a setting that states the noise, this is the epsilon from
- * which they derive it, to four digits.
- * @returns undefined without privacy
- * @throws AlthingError `analysis.unsupported` where one multiplier does not describe the job's noise
+ * Returns the epsilon of a setting. A job file states epsilon, and nodes derive the noise from it. For a
+ * setting that states the noise, this is the epsilon that yields that noise, to four digits.
+ * @returns undefined without differential privacy
+ * @throws AlthingError `analysis.unsupported` if a single multiplier does not describe the job's noise
  */
 export function epsilonOf(job: SimulatedJob, setting: Setting): number | undefined {
 	const { epsilon, noiseMultiplier, samplingRate, rounds } = { ...writtenSetting(job), ...setting };

@@ -26,9 +26,9 @@ interface Variances {
 }
 
 /**
- * @param levels by factor: how many values it has, at least 2, or Infinity
+ * @param levels the number of values of each factor: at least 2, or Infinity
  * @param points uniform in the unit cube, at least `minPoints(levels)`
- * @param values at the points. Where all are equal, every share is 0.
+ * @param values the function's values at the points. If all are equal, every share is 0.
  */
 export function sobolIndices(
 	levels: readonly number[],

@@ -132,7 +132,7 @@ function gridOf(space: Space): Setting[] {
 	return grid;
 }
 
-/** The part of a space around a setting: each range at most half as long, on the logarithmic scale. */
+/** Narrows a space around a setting. Each range becomes at most half as long on a logarithmic scale. */
 export function neighbourhood(space: Space, centre: Setting): Space {
 	const narrowed = parametersOf(space).map((parameter) => {
 		const [domain, value] = [space[parameter]!, centre[parameter]];

@@ -32,12 +32,14 @@ export type Measure = (typeof MEASURES)[number];
 export interface TrialRequest {
 	readonly setting: Setting;
 	readonly seed: number;
-	/** The distance to the model of this setting is measured too, on the same seed. */
+	/**
+	 * If set, the trial also measures the distance to the model trained with this setting and the same seed.
+	 */
 	readonly reference?: Setting | undefined;
 }
 
 export interface MeasuredTrial {
-	/** Both absent without privacy. */
+	/** Epsilon and the noise multiplier are both absent without differential privacy. */
 	readonly epsilon?: number | undefined;
 	readonly noiseMultiplier?: number | undefined;
 	/** Whether training diverged. If so, the measures are those of guessing. */

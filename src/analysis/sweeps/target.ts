@@ -26,7 +26,9 @@ export interface Target {
 
 export interface Tuned {
 	readonly tuned: Estimate;
-	/** The job's own hyperparameters at the same epsilon, and what tuning gains over them, seed by seed. */
+	/**
+	 * The job's own hyperparameters at the same epsilon. `gain` is the improvement from tuning, paired by seed.
+	 */
 	readonly asWritten?: Estimate;
 	readonly gain?: OverSeeds;
 	/** False where the mean of the fresh seeds falls short of the target's score. */
@@ -40,7 +42,7 @@ const EPSILON_TOLERANCE = 1.15;
 /** The largest step below a sufficient epsilon. The best setting changes too much over a larger one. */
 const MAX_STEP = 3;
 
-/** @throws AlthingError `analysis.unreachable_target`, `analysis.bad_sweep`, and what trials throw */
+/** @throws AlthingError `analysis.unreachable_target`, `analysis.bad_sweep`, and any error from a trial */
 export async function tuneFor(sweep: Sweep, target: Target, effort: Effort): Promise<Tuned> {
 	const written = writtenSetting(sweep.job);
 	const coarse = await bestOf(

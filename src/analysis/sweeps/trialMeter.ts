@@ -41,7 +41,7 @@ export class TrialMeter {
 		this.#records = records;
 	}
 
-	/** @throws AlthingError as {@link runTrial}, but neither for a setting that nodes refuse nor for one that diverges */
+	/** @throws AlthingError as {@link runTrial}, except for settings that nodes refuse or that diverge */
 	async measure(task: TrialTask): Promise<TrialResult> {
 		const planned = plan(task);
 		if ("refusal" in planned) return planned;

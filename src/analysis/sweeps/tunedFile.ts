@@ -5,7 +5,7 @@ import { readYaml } from "../../yaml/read.ts";
 import type { SimulatedJob } from "../simulation/simulatedJob.ts";
 
 /**
- * @param text of the file that `written` was read from
+ * @param text the text of the file that `written` was read from
  * @param heading comment lines for the top of the file
  */
 export function tunedFile(
@@ -15,7 +15,7 @@ export function tunedFile(
 	heading: readonly string[],
 ): string {
 	const { document } = readYaml(text, techniqueOf(written).schema, { file: "job", code: "job.invalid_file" });
-	// A tuned value may be the anchor of another key's.
+	// A tuned value may be an anchor that another key refers to.
 	visit(document, {
 		Alias: (_, alias) => {
 			const anchored = alias.resolve(document);

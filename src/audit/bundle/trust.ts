@@ -9,7 +9,9 @@ import { cosignedSeconds, isSignedBy, parseNote, type VerifierKey } from "../not
 
 export interface Trust {
 	readonly policy: Policy;
-	/** Checkpoints, as notes, that the log signed before the export: from a witness, or from the last audit. */
+	/**
+	 * Checkpoint notes that the log signed before the export, obtained from a witness or the previous audit.
+	 */
 	readonly known?: readonly string[] | undefined;
 	/** Cosignatures older than this time, in seconds since 1970, are ignored. */
 	readonly cosignedSinceSeconds?: number | undefined;

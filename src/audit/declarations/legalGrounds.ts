@@ -1,6 +1,6 @@
-/** The grounds on which the laws allow processing and disclosure. */
+/** The legal grounds for processing and disclosure. */
 
-/** GDPR Article 6(1), with each one's letter. */
+/** The legal bases of GDPR Article 6(1), mapped to their letters. */
 export const LEGAL_BASES = {
 	consent: "a",
 	contract: "b",
@@ -10,7 +10,7 @@ export const LEGAL_BASES = {
 	legitimate_interests: "f",
 } as const;
 
-/** GDPR Article 9(2), with each one's letter. */
+/** The conditions of GDPR Article 9(2), mapped to their letters. */
 export const SPECIAL_CONDITIONS = {
 	explicit_consent: "a",
 	employment_or_social_security: "b",

@@ -9,7 +9,7 @@ const country = z.string().regex(/^[A-Z]{2}$/, "expected an ISO 3166-1 code such
 
 export const reason = z.string().trim().min(1).max(500);
 
-/** A document that the organization keeps: the node never sees it. */
+/** A reference to a document that the organization keeps. The node never sees the document. */
 export const documentSchema = z.strictObject({
 	documentSha256: z.string().regex(/^[0-9a-f]{64}$/, "expected 64 lowercase hexadecimal digits"),
 	/** Where it is kept. */

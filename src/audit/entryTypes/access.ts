@@ -7,7 +7,7 @@ import { count, label } from "./facts.ts";
  * individually.
  */
 const calls = count;
-/** Id of the dashboard session that called, if one did. */
+/** The id of the calling dashboard session, if any. */
 const session = label.optional();
 const token = z.object({ tokenId: label, name: label, role: label, expiresAt: label.optional() });
 

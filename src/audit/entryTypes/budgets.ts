@@ -29,7 +29,7 @@ export const budgetEntries = {
 		.describe("A charge was refused, and nothing was released."),
 	"budget.changed": z
 		.object({
-			/** The ledger's name for it: `open`, `limits`, `freeze`, `renew` and so on. */
+			/** The ledger's name for the change: `open`, `limits`, `freeze`, `renew` and so on. */
 			change: label,
 			/** The rest of the ledger's record (src/privacy/budget/records.ts), without free text. */
 			details: settings,

@@ -68,7 +68,10 @@ export const controlEntries = {
 		.object({
 			/** Whether the file's size and time are unchanged. Absent if the source is not a local file. */
 			unchanged: z.boolean().optional(),
-			/** Columns described as dates, or as ages with a bound above 90; absent where columns have no names. */
+			/**
+			 * Columns that the schema declares as dates, or as ages with a bound above 90. Absent if columns are
+			 * unnamed.
+			 */
 			datesAndHighAges: z.array(label).optional(),
 		})
 		.describe(

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { count, label } from "./facts.ts";
 
-/** The public size: the declared capacity, or the number rounded up. */
+/** The public size: the declared capacity, or the record count rounded up. */
 const recordsAtMost = count;
 /** The names of the schema's columns. No other columns are used. */
 const columns = z.array(label);
@@ -17,7 +17,7 @@ export const dataEntries = {
 			recordsAtMost,
 			/** The budget account that the dataset is charged to. */
 			account: label,
-			/** Declared as de-identified by HIPAA's safe harbor. */
+			/** Whether the dataset is declared de-identified under HIPAA's safe harbor. */
 			safeHarbor: z.boolean(),
 			/** The registration time, if the dataset predates the log. */
 			since: label.optional(),
@@ -26,7 +26,7 @@ export const dataEntries = {
 	"data.budget_assigned": z
 		.object({
 			account: label,
-			/** Datasets that have many of the same records. Neither records nor counts are logged. */
+			/** Datasets that share many records with this one. Neither records nor counts are logged. */
 			overlaps: z.array(label),
 			/** Present if the operator chose the account. */
 			reason: label.optional(),

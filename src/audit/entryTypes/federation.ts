@@ -44,7 +44,7 @@ export const federationEntries = {
 			code: label,
 			/** Whether others can verify the fault, because the member signed the offending message. */
 			proven: z.boolean(),
-			/** Repeated faults are counted, not written one by one. */
+			/** Repeated faults are counted instead of being logged individually. */
 			faults: count,
 		})
 		.describe("A member violated a protocol."),

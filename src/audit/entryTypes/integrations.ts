@@ -7,7 +7,7 @@ export const integrationEntries = {
 		.object({
 			/** `mlflow`, or the kind of an alert route. */
 			integration: label,
-			/** Scheme, host and port. A path may hold a secret. */
+			/** The scheme, host and port. The path is omitted because it may contain a secret. */
 			destination: label,
 			/** The kind of content, in the integration's terms: `metrics`, `model`, `alert`. */
 			content: label,

@@ -8,7 +8,7 @@ import { statedDisclosureSchema } from "../statedDisclosureSchema.ts";
 import { count, digest, label } from "./facts.ts";
 
 const organization = z.object({ peer: label, organization: label });
-/** Where a person decided, the actor is that person's token. */
+/** If a person made the decision, the entry's actor is that person's token. */
 const decision = { specificationHash: digest, by: z.enum(["policy", "person"]), role: label.optional() };
 
 export const jobEntries = {
@@ -52,7 +52,7 @@ export const jobEntries = {
 		.object({
 			participant: organization,
 			round: count,
-			/** This organization had shared its inputs in the attempt. */
+			/** Whether this organization had already shared its inputs in the attempt. */
 			afterInputs: z.boolean(),
 		})
 		.describe("An MPC attempt was abandoned because a participant restarted."),
@@ -64,7 +64,7 @@ export const jobEntries = {
 			/** A round's result goes to the job's participants. Other results go to the actor. */
 			kind: z.enum(["round", "query", "tuning"]),
 			round: count.optional(),
-			/** Organizations whose contributions are in it. */
+			/** The number of organizations that contributed to the result. */
 			contributors: count,
 			/** Whether this organization is among the contributors. */
 			contributed: z.boolean(),

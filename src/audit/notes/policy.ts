@@ -32,7 +32,7 @@ export interface OwnedKey {
 	readonly owner: string;
 }
 
-/** The policy for one log that `threshold` of the witnesses must cosign. */
+/** Formats a policy for one log that requires cosignatures from `threshold` of the witnesses. */
 export function formatPolicy(log: OwnedKey, witnesses: readonly OwnedKey[], threshold: number): string {
 	const defined = (start: string, { key, owner }: OwnedKey) =>
 		`# ${owner.replace(/[\p{C}\p{Z}]/gu, " ")}\n${start} ${formatVerifierKey(key)}\n`;
@@ -49,7 +49,7 @@ export function formatPolicy(log: OwnedKey, witnesses: readonly OwnedKey[], thre
 /** @throws AlthingError `audit.bad_policy`, naming the line */
 export function parsePolicy(file: Uint8Array): Policy {
 	const definitions = new Definitions();
-	// Names are octets, whatever their encoding.
+	// Names are treated as bytes, regardless of their encoding.
 	for (const [i, line] of Buffer.from(file).toString("latin1").split("\n").entries()) {
 		try {
 			definitions.read(line);

@@ -25,7 +25,7 @@ export class Frontier {
 	#size: number;
 	readonly #hashes: Uint8Array[];
 
-	/** @throws AlthingError `audit.malformed` when the hashes are not those of a tree of that size */
+	/** @throws AlthingError `audit.malformed` if the hashes do not fit a tree of that size */
 	constructor({ size, hashes }: FrontierState = { size: 0, hashes: [] }) {
 		const isSize = Number.isSafeInteger(size) && size >= 0;
 		if (
@@ -66,7 +66,7 @@ export class Frontier {
 	}
 }
 
-/** Heights of the complete subtrees that `size` leaves fall into, left to right. */
+/** Returns the heights of the complete subtrees that make up a tree of `size` leaves, left to right. */
 export function subtreeHeights(size: number): number[] {
 	const heights: number[] = [];
 	for (let rest = size, height = 0; rest > 0; rest = Math.floor(rest / 2), height++)

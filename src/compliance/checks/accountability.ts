@@ -26,7 +26,7 @@ export const accountabilityChecks = {
 		evidence: "meas.log.integrity",
 		text: "The assessed entries were rehashed and match the log's Merkle root. The node's last verification of its checkpoints did not fail, and no witness has shown it a fork or a rollback.",
 		none: "The log is empty.",
-		// Where they do not, no check is run: see assess.ts.
+		// If the entries fail verification, no check runs at all (see assess.ts).
 		cases: ({ log: { logSize } }) => (logSize === 0 ? [] : [judged("the log", false, [0, logSize - 1])]),
 	},
 	"log.witnessed": {

@@ -12,7 +12,7 @@ import type { Subjects } from "../evidence/subjects.ts";
 
 const MAX_NAMED_CASES = 3;
 const MAX_CITED_RANGES = 8;
-/** A running node observes itself daily. */
+/** A running node records observations of itself daily. */
 const OBSERVATION_VALID_DAYS = 2;
 
 export interface Examined extends Subjects {

@@ -35,8 +35,9 @@ function eachRound(rule: RoundRule): Check["cases"] {
 }
 
 /**
- * Whether guessing every canary right would refute the claim: under epsilon a guess is right with probability
- * e^epsilon / (1 + e^epsilon) at most (Steinke, Nasr and Jagielski, "Privacy Auditing with One (1) Training Run").
+ * Whether guessing every canary correctly would refute the claim. Under epsilon-DP, a guess is correct with
+ * probability at most e^epsilon / (1 + e^epsilon) (Steinke, Nasr and Jagielski, "Privacy Auditing with One
+ * (1) Training Run").
  */
 function hasPower({ facts }: Entry<"observed.attack">): boolean {
 	return (1 + Math.exp(-facts.claimedEpsilon)) ** -facts.canaries < facts.significance;

@@ -100,7 +100,7 @@ export class Activity {
 	}
 
 	#released({ facts }: Entry<"release.made">): Partial<Record<RoundRule, boolean>> {
-		// In gossip a charge is final before its round is over, and the release names none.
+		// In gossip, a charge is final before its round ends, and the release lists no charges.
 		const paying =
 			facts.chargeIds.length > 0
 				? facts.chargeIds

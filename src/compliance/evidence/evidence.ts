@@ -93,7 +93,7 @@ export class Evidence {
 		return this.#contradiction ?? this.#failedVerification;
 	}
 
-	/** Entries come in the log's order. */
+	/** Adds the next entry, in log order. */
 	add(entry: Entry): void {
 		this.#last = entry;
 		this.#noteFlaw(entry);
@@ -111,7 +111,7 @@ export class Evidence {
 		if (entry.type === "auth.failed" && isInPeriod) this.#countFailure(entry);
 	}
 
-	/** Oldest first, from the log's beginning to the period's end. */
+	/** Returns the entries of a type, oldest first, from the start of the log to the end of the period. */
 	all<Type extends KeptType>(type: Type, dataset?: string): readonly Entry<Type>[] {
 		const kept: readonly unknown[] =
 			this.#kept.get(dataset === undefined ? type : `${type}/${dataset}`) ?? [];

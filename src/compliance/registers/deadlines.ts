@@ -44,7 +44,7 @@ const TIME_LIMITS: Readonly<Record<Law, Partial<Record<Right, TimeLimit>>>> = {
 };
 
 /**
- * @returns the last day for the answer, and the last one after an extension where the law has one
+ * @returns the response deadline, and the extended deadline if the law allows an extension
  * @throws AlthingError `compliance.unknown_right`
  */
 export function deadlineOf(

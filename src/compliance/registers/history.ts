@@ -7,7 +7,7 @@ import type { EntryRange, Scope } from "../assessment.ts";
 
 export interface DatasetHistory {
 	readonly name: string;
-	/** The latest registration; absent where the log began after it was removed. */
+	/** The latest registration. Absent if the dataset was removed before the log began. */
 	added?: Entry<"data.added">;
 	removed?: Entry<"data.removed"> | undefined;
 	readonly statements: Entry<"processing.stated">[];
@@ -28,12 +28,12 @@ export interface JobHistory {
 	/** The hash of the job's starting model. */
 	start?: string;
 	model?: Entry<"model.recorded">;
-	/** The latest job that repeats it after an erasure. */
+	/** The latest job that retrains this one after an erasure. */
 	retraining?: Entry<"erasure.retraining">;
 	mechanism?: string;
 	epsilonSpent?: number | undefined;
 	readonly exports: Entry<"model.exported">[];
-	/** Its first and last entry within the period; absent where it has none. */
+	/** The job's first and last entries within the period, if it has any. */
 	active?: { readonly first: Entry; last: Entry };
 	/** The number of results in the period that this node contributed to. */
 	releases: number;

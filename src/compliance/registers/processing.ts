@@ -78,7 +78,7 @@ export function readersOf(jobs: readonly JobRecord[]): Map<string | null, JobRec
 	);
 }
 
-/** @param asOf ISO time by which retention is judged */
+/** @param asOf the ISO time at which retention is evaluated */
 export function processingRecords(
 	history: History,
 	jobs: readonly JobRecord[],

@@ -18,7 +18,7 @@ export interface Registers {
 	readonly erasures: readonly ErasureRecord[];
 }
 
-/** @param asOf ISO time by which deadlines are judged */
+/** @param asOf the ISO time at which deadlines are evaluated */
 export function registersOf(history: History, laws: readonly Law[], asOf: string): Registers {
 	const jobs = jobRecords(history);
 	const processing = processingRecords(history, jobs, laws, asOf);

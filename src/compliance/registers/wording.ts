@@ -5,7 +5,7 @@ import type { Statement } from "../../audit/declarations/statement.ts";
 import type { EntryRange } from "../assessment.ts";
 import type { AffectedJob } from "./erasure.ts";
 
-/** In the order in which they are shown. */
+/** The labels of a statement's fields, in display order. */
 export const STATEMENT_LABELS: Readonly<Record<keyof Statement, string>> = {
 	purpose: "Purpose",
 	legalBasis: "Legal basis",
@@ -20,7 +20,7 @@ export const STATEMENT_LABELS: Readonly<Record<keyof Statement, string>> = {
 };
 export const STATEMENT_KEYS = Object.keys(STATEMENT_LABELS) as (keyof Statement)[];
 
-/** Undefined where it is not stated. */
+/** Returns the text of a field, or undefined if it is not stated. */
 export function statedText(statement: Statement, key: keyof Statement): string | undefined {
 	const { legalBasis, specialCondition, hipaaPermission } = statement;
 	if (key === "legalBasis")

@@ -163,7 +163,7 @@ function rowsOf<const Key extends string>(
 	records: readonly (Cited & Partial<Record<NoInfer<Key>, Value>>)[],
 	keys: readonly Key[],
 ): Value[][] {
-	// With a hyphen, a spreadsheet would take a range for a date.
+	// A spreadsheet would read a hyphenated range as a date.
 	const rangesOf = ({ entries }: Cited) => entries.map((range) => [...new Set(range)].join(".."));
 	return [
 		[...keys, "entries"],

@@ -137,7 +137,7 @@ function observationsOf(report: Report, control: ControlResult): { readonly uuid
 	}));
 }
 
-/** Version 5 (RFC 9562, 5.5): the same evidence gives the same ids. */
+/** Returns a version 5 UUID (RFC 9562, 5.5), so that the same evidence gives the same ids. */
 function uuidOf({ identifier }: Report, part: string): string {
 	const bytes = createHash("sha1").update(URL_NAMESPACE).update(`${identifier}#${part}`).digest();
 	bytes[6] = (bytes[6]! & 0x0f) | 0x50;

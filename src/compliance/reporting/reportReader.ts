@@ -11,7 +11,7 @@ import { History } from "../registers/history.ts";
 import { canonicalRecipe, type Recipe } from "./recipe.ts";
 import { type Report, reportOf } from "./report.ts";
 
-/** The rest of a recipe follows from the leaves. */
+/** The recipe fields that the caller chooses. The rest are derived from the leaves. */
 export type ReportOrder = Omit<Recipe, "logSize" | "root">;
 
 export class ReportReader {
@@ -26,7 +26,10 @@ export class ReportReader {
 		this.#history = new History(order.scope);
 	}
 
-	/** In order, from index 0. @throws AlthingError `audit.bad_entry` */
+	/**
+	 * Adds the next leaf, in order from index 0.
+	 * @throws AlthingError `audit.bad_entry`
+	 */
 	add(leaf: Uint8Array): void {
 		const entry = decodeEntry(leaf);
 		this.#tree.append(leafHash(leaf));

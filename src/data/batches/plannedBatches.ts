@@ -19,10 +19,10 @@ export class PlannedBatches {
 	/** Features and label of BLOCK_ROWS records each. */
 	readonly #blocks: Float32Array[] = [];
 	#rows = 0;
-	/** Records of each step; undefined once taken. */
+	/** The records of each step; undefined once the batch has been taken. */
 	readonly #members: (number[] | undefined)[];
 
-	/** For the steps first .. first + steps - 1. */
+	/** Holds the batches of steps first .. first + steps - 1. */
 	constructor(first: number, steps: number, width: number) {
 		this.first = first;
 		this.steps = steps;
@@ -46,7 +46,7 @@ export class PlannedBatches {
 		this.#members[step - this.first]!.push(record);
 	}
 
-	/** Whether the step's batch is here and was not taken. */
+	/** Whether the step's batch is held here and has not been taken. */
 	has(step: number): boolean {
 		return this.#members[step - this.first] !== undefined;
 	}

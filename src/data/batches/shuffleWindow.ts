@@ -63,7 +63,7 @@ export class ShuffleWindow {
 		this.#batchLabels = new Float32Array(batchRows);
 	}
 
-	/** The next records of the source. */
+	/** Adds the next records of the source. */
 	async add({ features, labels, rows }: Rows): Promise<void> {
 		const width = this.#width;
 		for (let row = 0; row < rows; row++) {

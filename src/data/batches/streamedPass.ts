@@ -57,7 +57,7 @@ export interface PassRequest {
 	readonly partsBy?: RandomWords;
 	/** Read every record, to count the training and test sets. */
 	readonly count?: boolean;
-	/** Receives the {@link Splitter.lot} of each training record that is looked at. */
+	/** Receives the {@link Splitter.lot} of each training record that is inspected. */
 	readonly onLot?: (lot: number) => void;
 	/** Ends the pass early. */
 	readonly signal?: AbortSignal;
@@ -68,7 +68,7 @@ export interface PassRequest {
 }
 
 export interface PassResult {
-	/** Records of both parts. */
+	/** The number of records in the training and test sets together. */
 	readonly rows: number;
 	/** Counts among the records read, which are all records only with `every` or `count`. */
 	readonly trainingRows: number;
@@ -263,7 +263,7 @@ class Block {
 		this.#labels = new Float32Array(every.rows);
 	}
 
-	/** @returns whether it is full */
+	/** @returns whether the buffer is full */
 	add(record: Float32Array, label: number): boolean {
 		this.#features.set(record, this.#rows * this.#width);
 		this.#labels[this.#rows++] = label;

@@ -39,7 +39,7 @@ export function listLookup(
 		const text = normalText(given);
 		const code = exact.get(text);
 		if (code !== undefined) return code;
-		// 1,000 is not 1 where 1000 is listed too.
+		// Do not read 1,000 as 1 if 1000 is also listed.
 		if (THOUSANDS.test(text) && byKey.has(text.replace(/[.,]/, ""))) return undefined;
 		return exact.get(shortestDecimal(text)) ?? byKey.get(categoryKey(text));
 	};

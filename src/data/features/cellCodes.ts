@@ -44,17 +44,18 @@ export const MISSING_WORDS: ReadonlySet<string> = new Set([
 	"?",
 ]);
 
-/** Whether a normalized text is a usual way to write a missing value. */
+/** Whether a normalized text is a common spelling of a missing value. */
 export function isMissingWord(text: string): boolean {
 	return text.length < 7 && MISSING_WORDS.has(text.toLowerCase());
 }
 
 /**
- * Builds the reader of a column's cells. In this order, a cell is a missing-value code, a value of the column, a usual
- * word for a missing value, or none of these: -1 in a category column, else infinity or, if the schema says so, missing.
- * @param format of the file. The `decimal` and `dateFormat` of the column itself are not used: a job's schema must not
- *   decide how this node reads its records.
- * @param readValue replaces the rules for values
+ * Builds the reader of a column's cells. A cell is tried, in order, as a missing-value code, a value of the
+ * column, and a common word for a missing value. Any other cell becomes -1 in a category column. In other
+ * columns it becomes infinity, or missing if the schema says so.
+ * @param format the file's format. The column's own `decimal` and `dateFormat` are ignored, because a job's
+ *   schema must not decide how this node reads its records.
+ * @param readValue overrides how values are parsed
  */
 export function codeOf(
 	column: ReadColumn,
@@ -78,7 +79,10 @@ export function missingCodesOf(column: FeatureColumn, format: ColumnFormat = {})
 	return [...(column.missingValues ?? []), ...(format.missingValues ?? [])];
 }
 
-/** The values of those missing-value codes that have one. Codes are written with a decimal point and as ISO dates. */
+/**
+ * Returns the parsed values of the missing-value codes that have one. Codes are written with a decimal point
+ * and as ISO dates.
+ */
 export function missingCodeValues(column: FeatureColumn, format?: ColumnFormat): ReadonlySet<number> {
 	const read = valueReader(column, {});
 	return new Set(missingCodesOf(column, format).flatMap((code) => read(code) ?? []));

@@ -27,7 +27,7 @@ const MONTH_BETWEEN = new RegExp(`^(\\d{1,4})[ ./-]{0,2}([A-Za-z]{3,9})[ .,/-]{0
 const MONTH_FIRST = new RegExp(`^([A-Za-z]{3,9})[ ./-]{1,2}(\\d{1,2})[ ,/-]{1,2}(\\d{1,4})${END}`);
 /** Programs append `.0` to integers in a column with missing values. */
 const EIGHT_DIGITS = new RegExp(`^(\\d{8})(?:\\.0)?${END}`);
-/** Years of eight-digit dates. None starts like a month, so `YYYYMMDD` fits no other order. */
+/** Plausible years in eight-digit dates. None starts like a month, so `YYYYMMDD` fits no other order. */
 const LIKELY_YEAR = /^(?:18|19|20|21)\d\d$/;
 
 /**

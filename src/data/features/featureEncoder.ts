@@ -100,7 +100,10 @@ function fillOf(column: Exclude<FeatureColumn, { kind: "category" }>): number | 
 	return column.kind === "date" ? dayOf(missing) : missing === "yes" ? 1 : 0;
 }
 
-/** A value clamped to its bounds, mapped to the range: a double, to be stored as float32. */
+/**
+ * Clamps a value to its bounds and maps it to the target range. The result is a double, to be stored as
+ * float32.
+ */
 export function scaled(value: number, [least, largest]: Bounds, scale: Features["scale"]): number {
 	const clamped = Math.max(least, Math.min(largest, value));
 	if (scale === "none") return clamped;

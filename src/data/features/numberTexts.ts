@@ -3,7 +3,7 @@
 export const DECIMAL_MARKS = ["point", "comma"] as const;
 export type DecimalMark = (typeof DECIMAL_MARKS)[number];
 
-/** Spaces of several widths and apostrophes group digits with either mark. */
+/** Apostrophes and spaces of several widths can group digits with either decimal mark. */
 const GROUPERS = " \u00a0\u2009\u202f'\u2019";
 
 /** Captures the sign, the whole part, its grouping character, the fraction and the exponent. */

@@ -26,9 +26,9 @@ interface IndexedColumn {
 export interface SourceColumns {
 	/** The features in schema order. */
 	readonly features: readonly (IndexedColumn & { readonly as: FeatureColumn })[];
-	/** Undefined for records without one. */
+	/** The label column, or undefined for unlabeled records. */
 	readonly label: IndexedColumn | undefined;
-	/** In the order of the schema; empty if it has no key. */
+	/** The key columns in schema order; empty if the schema has no key. */
 	readonly keys: readonly IndexedColumn[];
 }
 

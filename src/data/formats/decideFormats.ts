@@ -25,7 +25,7 @@ export interface FormatDecision {
 	readonly formats: DecidedFormats;
 	/** For each decimal mark, the indices of the number columns whose cells are all empty or plain numbers. */
 	readonly plain: Readonly<Record<DecimalMark, readonly number[]>>;
-	/** The part of `formats` that is stated, or that may not be found again among fewer columns. */
+	/** The entries of `formats` that were stated, or that might not be inferred again from fewer columns. */
 	readonly toRestate: DecidedFormats;
 	/** Readings that the operator should check. */
 	readonly warnings: readonly string[];
@@ -37,8 +37,8 @@ const FORMATS: Readonly<Record<Question["key"], readonly string[]>> = {
 };
 
 /**
- * Reads the columns once, as far as they hold texts.
- * @throws AlthingError as {@link reportFindings} and {@link formatsByColumn}, and what reading throws
+ * Decides the formats in one pass over the columns that hold text.
+ * @throws AlthingError as {@link reportFindings} and {@link formatsByColumn}, and any read error
  */
 export async function decideFormats(request: FormatRequest): Promise<FormatDecision> {
 	const { source, texts, columns, pointConvention } = request;

@@ -1,8 +1,9 @@
 /**
- * Chooses a column's format from the evidence of the whole file, or finds that it cannot be chosen.
+ * Chooses a column's format from the evidence in the whole file, or determines that no format can be chosen.
  *
- * If a file is accepted both with and without some record, all its other records are read the same way in both. A
- * choice that rests on one record is therefore made only where the file without it would be refused, or read alike.
+ * If a file is accepted both with and without some record, all its other records are read the same way in
+ * both cases. A choice may therefore depend on a single record only if the file without that record would be
+ * refused or read identically.
  */
 import type { FormatEvidence } from "./formatEvidence.ts";
 
@@ -29,9 +30,9 @@ export type FormatChoice =
 	/** No format reads all cells; `format` reads the most. */
 	| { readonly kind: "mixed"; readonly format: number };
 
-/** Records that rule out a format even after any one of them is removed. */
+/** The number of records needed to rule out a format even after any one of them is removed. */
 const FIRM_PROOF = 2;
-/** A lenient column may have one stray cell for this many that show its format. */
+/** A lenient column may have one stray cell per this many cells that confirm its format. */
 const PROOFS_PER_STRAY = 10;
 
 /** For each format, the records that rule it out, not counting the stray cells of a lenient column. */

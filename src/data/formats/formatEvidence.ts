@@ -33,7 +33,7 @@ export abstract class FormatEvidence {
 	values = 0;
 	valuesWithoutFormat = 0;
 	texts = 0;
-	/** Whether the stand-ins of standIns.ts show as much as the cells that they replace. */
+	/** Whether the stand-ins of standIns.ts provide as much evidence as the cells that they replace. */
 	takesStandIns = false;
 	/** For each format, a bit for each format that reads some record differently. */
 	readonly #differences: number[];
@@ -63,7 +63,7 @@ export abstract class FormatEvidence {
 		this.valuesWithoutFormat++;
 	}
 
-	/** @param values of one cell that is not missing, in each format */
+	/** @param values the value of one non-missing cell under each format */
 	protected count(
 		values: readonly (number | undefined)[],
 		withoutFormat: number | undefined,
@@ -92,7 +92,7 @@ export abstract class FormatEvidence {
 }
 
 const WHOLE = /^-?\d{1,18}$/;
-/** The most common cells that are not whole: a point that cannot group digits. */
+/** Matches the most common non-integer cells, in which the point cannot be a digit separator. */
 const POINT_FRACTION = /^-?(?:0\.\d+|\d{1,18}\.(?:\d\d?|\d{4,}))$/;
 const PLAIN = {
 	point: /^-?\d{1,18}(?:\.\d+)?(?:[eE][+-]?[01]?\d)?$/,
@@ -100,7 +100,10 @@ const PLAIN = {
 };
 
 export class NumberEvidence extends FormatEvidence {
-	/** For each mark, whether every cell is empty or a number that any parser reads the same way with that mark. */
+	/**
+	 * For each decimal mark, whether every cell is empty or a number that any parser reads the same way with
+	 * that mark.
+	 */
 	readonly isPlain = { point: true, comma: true };
 	readonly #isCode: ReturnType<typeof missingCodeTest> | undefined;
 
@@ -142,7 +145,9 @@ const WITH_SEPARATORS = /^\d\d?[./-]\d\d?[./-]\d{4}/;
 const SHORTEST_DATE = 8;
 
 export class DateEvidence extends FormatEvidence {
-	/** For each order, the records with a two-digit year to which the bounds give no century, or several. */
+	/**
+	 * For each order, the records with a two-digit year that the bounds do not resolve to exactly one century.
+	 */
 	readonly withoutCentury = DATE_ORDERS.map(() => new RecordTally());
 	readonly #bounds: readonly [number, number] | undefined;
 	readonly #isCode: ReturnType<typeof missingCodeTest>;

@@ -12,7 +12,10 @@ import type { DatasetSchema } from "../schema.ts";
 
 type Notation = Pick<ColumnFormat, "decimal" | "dateFormat">;
 
-/** A schema without the keys that describe one organization's file. A schema that has none stays equal to itself. */
+/**
+ * Returns a schema without the keys that describe one organization's file. A schema without such keys is
+ * unchanged.
+ */
 export function sharedSchema(schema: DatasetSchema): DatasetSchema {
 	const { label, features } = schema;
 	return {

@@ -7,7 +7,7 @@ import type { KeyField } from "./fieldSchema.ts";
 import { restoredInteger, withoutLeadingZeros } from "./numbers.ts";
 import { normalIdentifier, withoutDifferences } from "./text.ts";
 
-/** Raise it when a normal form changes, so that published lists are encoded again. */
+/** Increment this when a normal form changes, so that published lists are re-encoded. */
 export const NORMALIZATION_VERSION = 2;
 
 const KEY_PROBLEMS = ["missing", "shortened", "unreadable"] as const;
@@ -29,13 +29,13 @@ const MISSING_WORDS = onlyOf(
 const NAME_LIKE_WORDS = onlyOf(/Na|Nan|Nat|Nil|Null/);
 const NAME_KINDS: ReadonlySet<string> = new Set(["name", "similar", "given_name", "family_name"]);
 const CONTENT = /[\p{L}\p{N}\p{So}\p{Co}]/u;
-/** These join fields in a key that the job reads as one text. */
+/** Separators that join fields in a key that the job reads as a single text. */
 const JOINER = new RegExp(`[;|\t${BETWEEN_KEY_COLUMNS}]`);
 /** Quotes or brackets around a value, or the apostrophe that marks text in a spreadsheet. */
 const WRAPPED = /^["'([]([^"'()[\]]+)["')\]]?$/;
 const DECIMAL_NUMBER = /^-?\d+(?:\.\d+)?$/;
 
-/** @param isAlone whether the field is the whole key; a text beside other fields may be a name */
+/** @param isAlone whether the field is the whole key; text next to other fields may be a name */
 export function readField(written: string, field: KeyField, isAlone: boolean): Reading {
 	const text = written.trim();
 	const isDefaultText = field.kind === "id" || (field.kind === "text" && field.ignore === undefined);
@@ -48,7 +48,7 @@ export function readField(written: string, field: KeyField, isAlone: boolean): R
 /** The field definition that applies the least normalization. */
 export const AS_WRITTEN = { kind: "text", ignore: [] } satisfies KeyField;
 
-/** Whether a key is missing, shortened or unreadable whatever a job's rules are. */
+/** Whether a key is missing, shortened or unreadable under any job's rules. */
 export function matchesNobody(key: string): boolean {
 	return typeof readField(key, AS_WRITTEN, true) !== "string";
 }
@@ -107,7 +107,10 @@ function normalValue(text: string, field: KeyField): string | undefined {
 	}
 }
 
-/** The phonetic code of a normalized name. The rules know only Latin letters; other names stay as they are. */
+/**
+ * Returns the phonetic code of a normalized name. The rules cover only Latin letters, so other names are
+ * returned unchanged.
+ */
 export function soundOf(name: string, rules: "double_metaphone" | "cologne" = "double_metaphone"): string {
 	if (/[^\P{L}\p{sc=Latin}]/u.test(name)) return name;
 	return (rules === "cologne" ? colognePhonetic(name) : doubleMetaphone(name)[0]) || name;

@@ -30,9 +30,9 @@ function keysOf<Field extends typeof singleField | typeof anyField>(field: Field
 	};
 }
 
-/** For jobs in which a record has one key. */
+/** The key rules for jobs in which each record has one key. */
 export const keysSchema = z.strictObject(keysOf(singleField));
-/** For jobs in which a record may have several keys. */
+/** The key rules for jobs in which a record may have several keys. */
 export const comparedKeysSchema = z
 	.strictObject({
 		...keysOf(anyField),
@@ -88,7 +88,7 @@ export function readKey(key: string, forms: KeyForms): readonly Reading[] {
 }
 
 /**
- * @param key as the file has it
+ * @param key as written in the file
  * @returns the form that is compared; undefined if a field is missing, shortened or unreadable
  */
 export function normalizedKey(key: string, forms: KeyForms): string | undefined {

@@ -30,7 +30,7 @@ function fromScientific([text, sign, first, decimals = "", letter, plus, power]:
 	// `1E5` is a code, and `1.2345E+02` is not an integer.
 	if ((plus === "" && decimals === "") || /[1-9]/.test(decimals.slice(exponent))) return text;
 	const integer = `${sign}${first}${decimals.slice(0, exponent).padEnd(exponent, "0")}`;
-	// Spreadsheets round in this notation. R (`1e+05`) and Java (`1.234E7`) only leave out zeros.
+	// Spreadsheets round in this notation. R (`1e+05`) and Java (`1.234E7`) only omit zeros.
 	const isWhole = decimals.length >= exponent || plus === "" || (letter === "e" && decimals === "");
 	return isWhole && Number.isSafeInteger(Number(integer)) ? integer : undefined;
 }

@@ -6,7 +6,7 @@
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 
 const FILTER_BITS = 1024;
-/** Bits that a pair of letters sets. */
+/** The number of bits that each letter pair sets. */
 const PAIR_BITS = 15;
 /** The number of samples, and therefore of keys, per name. */
 export const SAMPLES = 40;

@@ -59,8 +59,9 @@ const GAP_IN_NAME = /^(?:, |[^_,:/\\#])+$/;
 const GAP_WITH_SIGN = /[_,:/\\#-] ?-$/;
 const NEGATIVE_EXPONENT = /^-?\d+(?:[.,]\d+)?e-\d+$/;
 /**
- * Lengths of the groups in ISO dates, US social security numbers, North American telephone and NHS numbers, Aadhaar
- * numbers and card numbers. Each has another total, so removing their separators never merges two groupings.
+ * Group lengths of ISO dates, US social security numbers, North American telephone and NHS numbers, Aadhaar
+ * numbers and card numbers. Each has a different total, so removing the separators never merges two
+ * groupings.
  */
 const STANDARD_GROUPS = new Set(["4,2,2", "3,2,4", "3,3,4", "4,4,4", "4,4,4,4"]);
 

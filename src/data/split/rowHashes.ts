@@ -6,7 +6,10 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { ColumnChunk } from "../columns.ts";
 
-/** Content hashes are compared between datasets, so their key is public. Whatever must stay secret hashes them again. */
+/**
+ * Content hashes are compared across datasets, so their key is public. Secret values are derived by hashing
+ * them again.
+ */
 const CONTENT_KEY = new Uint8Array(32);
 
 /** All results are integers in [0, 2^48). */
@@ -81,7 +84,7 @@ class NumbersHash {
 	}
 }
 
-/** NaN and zero each have several bit patterns. */
+/** Canonicalizes NaN and zero, which each have several bit patterns. */
 export function onePattern(value: number): number {
 	return Number.isNaN(value) ? Number.NEGATIVE_INFINITY : value + 0;
 }

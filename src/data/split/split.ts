@@ -1,11 +1,12 @@
 /**
- * The train/test split of a source's rows. The two parts compose in parallel, which needs one property: adding or
- * removing a row changes one part, by exactly that row.
+ * The train/test split of a source's rows. Parallel composition over the two parts requires that adding or
+ * removing a row changes only one part, by exactly that row.
  *
- * A keyed hash of the row alone has it (partition.ts), but puts all identical rows into one part. So the k-th of several
- * identical rows is hashed together with k, its occurrence number. Removing any of them then removes the last number,
- * and the order in which they are read does not matter, provided that no job can tell them apart. Canonical cells do
- * not ensure that, since `01` and `1` may be two categories: rows share a counter only if their codes are equal too.
+ * A keyed hash of the row has this property (partition.ts), but puts all identical rows in the same part. The
+ * k-th of several identical rows is therefore hashed together with k, its occurrence number. Removing any of
+ * them then removes the last number, and their read order does not matter, provided that no job can
+ * distinguish them. Equal canonical cells do not ensure that, because `01` and `1` may be different
+ * categories. Rows therefore share a counter only if their codes are also equal.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";

@@ -17,7 +17,7 @@ export const MAX_COUNTED_TRAINING_ROWS = 4_000_000;
 const DIGEST_RANGE = 2 ** 52;
 
 export interface SurveyedSplit {
-	/** `cells` where occurrences were not asked for, or the dataset is too large. */
+	/** `cells` if occurrences were not requested or the dataset is too large. */
 	readonly kind: "occurrences" | "cells";
 	readonly heldOutRows: number;
 	/** Rows whose occurrence number is above 0. */
@@ -39,7 +39,10 @@ export class SplitSurvey {
 	#heldOutRows = 0;
 	#fingerprint = 0;
 
-	/** @param split occurrences are counted for that kind only; the fingerprint is computed for all */
+	/**
+	 * @param split occurrences are counted only if its kind is `occurrences`; the fingerprint is always
+	 *   computed
+	 */
 	constructor({ kind, key, heldOutFraction }: Split, maxTrainingRows = MAX_COUNTED_TRAINING_ROWS) {
 		this.#hashes = new RowHashes(key);
 		this.#threshold = heldOutThreshold(heldOutFraction);
@@ -86,7 +89,7 @@ export class SplitSurvey {
 class CountedRows {
 	heldOutRows = 0;
 	repeatedRows = 0;
-	/** Sum of the hashes of what jobs read of each row. */
+	/** The sum of the hashes of each row as jobs read it. */
 	readings = 0;
 	#trainingRows = 0;
 	readonly #hashes: RowHashes;

@@ -19,7 +19,7 @@ export class KeyTally {
 	#maxRows = 1;
 	#isPartial = false;
 
-	/** @param maxKeys this many distinct keys, the first ones, are tracked through the whole source */
+	/** @param maxKeys the number of distinct keys, in order of appearance, to track through the whole source */
 	constructor(maxKeys = MAX_DISTINCT) {
 		this.#maxKeys = maxKeys;
 	}

@@ -86,7 +86,7 @@ export const eagerOperations: TensorOperations<tf.Tensor> = {
 		return channelsFirst(tf.depthwiseConv2d(image, kernel as tf.Tensor4D, [...windows.strides], "valid"));
 	},
 	convolveDepthwiseTransposed: (error, kernel, windows, shape) => {
-		// As a full convolution whose kernel is zero between different channels.
+		// Computed as a full convolution whose kernel is zero between different channels.
 		const diagonal = tf.mul(kernel, tf.eye(shape[2]));
 		return convolveTransposed(error, diagonal, windows, shape);
 	},

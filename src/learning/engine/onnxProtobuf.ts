@@ -58,7 +58,7 @@ export interface OnnxNode {
 	readonly attribute: readonly OnnxAttribute[];
 	/** The operator's domain. Defaults to the ONNX standard domain. */
 	readonly domain?: string;
-	/** Runtimes quote it in their errors. */
+	/** The node's name, which runtimes quote in their errors. */
 	readonly name?: string;
 }
 

@@ -23,7 +23,7 @@ export interface ProgramTensors<T> {
 	readonly weights: T;
 	/** [1, groups] */
 	readonly clippingNorms: T;
-	/** [size, values] for each dropout layer in order. */
+	/** One [size, values] mask per dropout layer, in order. */
 	readonly dropoutMasks: readonly T[];
 	/** One for each slot of the parameter layout. */
 	readonly parameters: readonly T[];

@@ -25,8 +25,8 @@ const DECIMAL_KEY = /^([+-]?)(\d+)(?:\.(\d+))?$/;
 const THOUSANDS_KEY = /^([+-]?[1-9]\d{0,2})(\d{3})$/;
 
 /**
- * @param texts every text with a meaning in a column, normalized
- * @param read the node's reader of that column
+ * @param texts every normalized text that has a meaning in the column
+ * @param read the node's reader for that column
  */
 export function cellRules(texts: readonly string[], read: CellCode): CellRules {
 	const groups = Map.groupBy(new Set(texts), categoryKey);
@@ -71,7 +71,7 @@ function inOtherCase(key: string, spellings: readonly string[]): string {
 	return key;
 }
 
-/** A spelling of a decimal that is not listed and cannot be taken for grouped digits. */
+/** Returns an unlisted spelling of a decimal that cannot be mistaken for grouped digits. */
 function withManyZeros(key: string, spellings: readonly string[]): string {
 	const zeros = "0".repeat(Math.max(4, ...spellings.map(({ length }) => length)));
 	return `${key}${key.includes(".") ? "" : "."}${zeros}`;

@@ -12,8 +12,8 @@ export interface KerasLayer {
 const RECURRENT_CLASSES = { simple: "SimpleRNN", gru: "GRU", lstm: "LSTM" } as const;
 
 /**
- * The layer as Keras describes it; undefined for one that a trained model does not have.
- * @throws AlthingError `learning.unsupported_layer` for one that TensorFlow.js does not know
+ * Returns the Keras description of a layer, or undefined for a layer that a trained model omits.
+ * @throws AlthingError `learning.unsupported_layer` for a layer that TensorFlow.js does not support
  */
 export function toKeras(layer: Exclude<Layer, LayerOf<"residual">>, dimensions: number): KerasLayer {
 	switch (layer.kind) {

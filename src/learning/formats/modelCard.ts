@@ -34,7 +34,7 @@ export interface ModelCardFacts {
 	readonly privacy: readonly PrivacySpent[];
 	/** The disclosure statement of the job that trained the model. Absent if no job trained it. */
 	readonly disclosure?: StatedDisclosure;
-	/** The trainer's runtime, as `Trainer.backend` says. */
+	/** The trainer's runtime, as reported by `Trainer.backend`. */
 	readonly backend: string;
 	readonly metrics: Readonly<Record<string, number>>;
 	/** The 95 % intervals of the metrics that contain noise, by the same names. */

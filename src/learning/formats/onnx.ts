@@ -33,7 +33,10 @@ import { requireLayers, requireTrainedModel, type TrainedModel } from "./trained
 
 const MODEL = "althing.model";
 
-/** The bytes of an `.onnx` file. @throws AlthingError as {@link requireTrainedModel}. */
+/**
+ * Returns the bytes of an `.onnx` file.
+ * @throws AlthingError as {@link requireTrainedModel}.
+ */
 export function exportOnnx(trained: TrainedModel, records?: DescribedRecords): Uint8Array {
 	return encodeOnnxModel(graphOf(requireTrainedModel(trained), records));
 }

@@ -52,8 +52,9 @@ function withoutCodes(writer: OnnxWriter, column: FeatureColumn, values: string,
 }
 
 /**
- * The codes of the cells that spell one of `texts` or a missing-value code; `otherwise` for all others.
- * @param written turns the node's code into the graph's
+ * Returns the codes of the cells that match one of `texts` or a missing-value code, and `otherwise` for all
+ * other cells.
+ * @param written maps the node's code to the graph's code
  */
 function matched(
 	writer: OnnxWriter,

@@ -171,7 +171,8 @@ export class ModelWriter extends OnnxWriter {
 		const recurrent = this.#weight(`${prefix}recurrentKernel`, [1, length, units], (values) =>
 			gatesToOnnx(values, units, layer),
 		);
-		// ONNX has a bias for the input and one for the state; ours is the first, the other is zero.
+		// ONNX has separate biases for the input and the state. Ours becomes the input bias, and the state bias
+		// is zero.
 		const bias = this.#weight(`${prefix}bias`, [1, 2 * length], (values) => {
 			const both = new Float32Array(2 * length);
 			both.set(gatesToOnnx(values, 1, layer));

@@ -4,7 +4,10 @@ import { AlthingError } from "../../../crypto/error.ts";
 export interface Predictions {
 	/** 0 for a regression. */
 	readonly classes: number;
-	/** Row after row: the value (regression), the probability of class 1 (two classes), or that of each class. */
+	/**
+	 * Row-major outputs: the value (regression), the probability of class 1 (two classes), or the probability
+	 * of each class.
+	 */
 	readonly outputs: ArrayLike<number>;
 	/** One per row: the index of its class, or its value in the units of the outputs. */
 	readonly labels: ArrayLike<number>;
@@ -31,7 +34,9 @@ export function predictedClass(predictions: Predictions, row: number): number {
 	return best;
 }
 
-/** @throws AlthingError `analysis.bad_predictions` for no rows, or outputs and labels that do not belong together */
+/**
+ * @throws AlthingError `analysis.bad_predictions` if there are no rows, or if outputs and labels do not match
+ */
 export function requirePredictions(predictions: Predictions): void {
 	const { classes, outputs, labels } = predictions;
 	const refusal = (why: string) =>

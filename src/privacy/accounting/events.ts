@@ -166,7 +166,10 @@ const mechanismSchemas = [
 	z.strictObject({ kind: z.literal("zeroConcentrated"), rho: positive }),
 ] as const;
 
-/** The decoded shape of an event; refuses what no accountant here can bound (no noise, more than one level of sampling). */
+/**
+ * The schema of a decoded event. It rejects events that no accountant here can bound: no noise, or more than
+ * one level of sampling.
+ */
 export const privacyEventSchema: z.ZodType<PrivacyEvent> = z.lazy(() =>
 	z.discriminatedUnion("kind", [
 		...mechanismSchemas,

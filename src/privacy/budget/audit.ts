@@ -17,7 +17,7 @@ export interface CertifiedRound {
 	readonly outcome: "released" | "void";
 	/** The attempt that included this node's contribution, if it was recorded. */
 	readonly attempt?: number | undefined;
-	/** Whether the decision proves that no other attempt was opened. */
+	/** Whether the decision proves that no other attempt was revealed. */
 	readonly othersUnopened?: boolean | undefined;
 	/** Whether this node's contribution is in the sum. */
 	readonly included: boolean;

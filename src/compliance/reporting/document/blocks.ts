@@ -58,7 +58,7 @@ export interface Section {
 export interface Document {
 	readonly title: string;
 	readonly subtitle: string;
-	/** ISO time that the file is dated with. */
+	/** The file's date, as an ISO time. */
 	readonly at: string;
 	/** A machine-readable ASCII identifier, stored in the file's metadata. */
 	readonly identifier: string;

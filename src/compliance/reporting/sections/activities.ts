@@ -91,7 +91,7 @@ function exportRows(exports: readonly ModelExport[]): Text[][] {
 
 function privacyText({ usedRecords, safeguards, promise, epsilonSpent, disclosure }: JobRecord): Text {
 	if (!usedRecords) return "no records read here";
-	// Without a statement, the words are those that reports of older logs were made with.
+	// Without a disclosure statement, keep the wording that reports of older logs used.
 	if (!safeguards.includes("differential_privacy"))
 		return gap(disclosure === undefined ? "no differential privacy" : EXACT_TEXT);
 	const spent = epsilonSpent === null ? "differential privacy" : `epsilon ${epsilonText(epsilonSpent)} spent`;

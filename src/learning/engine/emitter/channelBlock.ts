@@ -15,7 +15,7 @@ import { GraphEmitter } from "./graphEmitter.ts";
 const BLOCKS = [8, 16];
 const ROWS = 2;
 const CHANNELS = 32;
-/** Enough positions for the examples' gradients to be formed. */
+/** Large enough that the per-example gradients are formed explicitly. */
 const SIDE = 6;
 const TRIAL: LayerOf<"conv2d"> = {
 	kind: "conv2d",

@@ -122,7 +122,7 @@ export class GraphEmitter implements RowOperations<string> {
 	}
 
 	sumOverRows(a: string): string {
-		// ReduceSum takes five times as long.
+		// ReduceSum is five times slower.
 		const ones = this.emit("Expand", [this.constant(1), this.emit("Shape", [a], { end: 1 })]);
 		return this.emit("MatMul", [ones, a]);
 	}

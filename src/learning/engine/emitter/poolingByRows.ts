@@ -20,7 +20,7 @@ export interface RowOperations<T> extends TensorOperations<T> {
 	isGreater(a: T, b: T): T;
 }
 
-/** Each pixel of a window takes six nodes and two matrices. */
+/** Each pixel of a window requires six nodes and two matrices. */
 const MAX_WINDOW_PIXELS = 9;
 /**
  * A chunk holds few images larger than this, so their rows are too short to benefit and their index tables
