@@ -18,7 +18,7 @@ export interface ColumnSummary {
 	readonly missing: number;
 	/** Cells that cannot be parsed as the column's kind. */
 	readonly unreadable: number;
-	/** The 1-based position of the first unreadable cell. */
+	/** The 1-based number of the first record with an unreadable cell. */
 	readonly firstUnreadable?: number;
 	/** Cells outside the public bounds, which are clamped, or outside the public list. */
 	readonly outside: number;
