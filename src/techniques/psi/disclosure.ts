@@ -31,7 +31,10 @@ const FEW_DUPLICATES = "fewer than about two million records that share one key"
 const NO_COLLUSION =
 	"no collusion with a recipient: colluding parties learn as much as if they all held the recipient's keys";
 
-/** Jobs that a node holds because of its keys before it holds all, until a person decides on one. */
+/**
+ * The number of jobs that a node may hold because of their keys. After that it holds all jobs until a person
+ * decides on one.
+ */
 export const MAX_KEY_HOLDS = 3;
 
 /** See node/jobs/admission/keyChecks.ts. */
@@ -58,8 +61,9 @@ export function psiDisclosure(spec: PsiJob): Disclosure {
 }
 
 /**
- * Most keys that the other organizations test against one organization's records in a job without noise.
- * @param peer its id
+ * Returns the maximum number of keys that the others test against one organization's records in a job without
+ * noise.
+ * @param peer the organization's peer id
  */
 export function keysQueried(spec: PsiJob, peer: string): number {
 	const { data, results } = spec;

@@ -77,8 +77,8 @@ export interface CommonOrder {
 }
 
 /**
- * @param list of common keys, the same for all
- * @param records each key at most one's
+ * @param list the keys in the intersection, identical at all organizations
+ * @param records the local records; each key belongs to at most one
  * @throws AlthingError `psi.keys_changed`
  */
 export function commonOrder(list: Uint8Array, { hashes, placeOf }: KeyRecords): CommonOrder {
@@ -97,9 +97,9 @@ export function commonOrder(list: Uint8Array, { hashes, placeOf }: KeyRecords): 
 }
 
 /**
- * A list of the keys that all organizations have can outlast an upgrade that changes how keys are normalized.
- * @param found how many own keys are on it
- * @throws AlthingError `psi.keys_changed` unless all of its keys were found
+ * Checks a stored intersection, which can outlast an upgrade that changes how keys are normalized.
+ * @param found the number of local keys on the list
+ * @throws AlthingError `psi.keys_changed` unless all keys on the list were found
  */
 export function requireAllFound(list: Uint8Array, found: number): void {
 	if (found !== countIn(list))
@@ -121,8 +121,9 @@ export function commonPlaces(list: Uint8Array, hashes: Uint8Array): Uint8Array {
 }
 
 /**
- * The order of jobs that release 0.1 began: by the hashes of the keys, which are the same at all its organizations.
- * @param context of one job
+ * Returns the record order for jobs started by release 0.1. It sorts by key hash, which is the same at all
+ * organizations.
+ * @param context unique to the job
  */
 export function orderByKey(keys: readonly string[], context: Uint8Array): CommonOrder {
 	const ordered = keys

@@ -1,4 +1,4 @@
-/** How often a party to a set intersection is answered after restarts. */
+/** Limits how often a PSI party is answered after restarts. */
 
 /**
  * Whether a list of records is answered in one exchange only, so that the job's own bound on queried keys holds across

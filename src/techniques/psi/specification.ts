@@ -237,12 +237,12 @@ export function maxKeyCount(spec: Compared): number {
 	return spec.data.maximumRecords * stepsOf(spec) * keysARecord(spec.keys);
 }
 
-/** Most keys that one recipient of the result can test. The steps of a sum count as one key. */
+/** Returns the maximum number of keys that one recipient can test. The steps of a sum count as one key. */
 export function maximumKeysQueried({ data, keys }: PsiJob): number {
 	return Math.min(data.maximumKeysQueried ?? MAX_KEYS, data.maximumRecords * keysARecord(keys));
 }
 
-/** The longest list that is taken from an organization, without the keys that noise adds. */
+/** Returns the maximum list length accepted from an organization, excluding the keys that noise adds. */
 export function longestList(spec: PsiJob, { isRecipient }: { readonly isRecipient: boolean }): number {
 	const { maximumKeysQueried = MAX_KEYS } = spec.data;
 	const longest = shownCount(maxKeyCount(spec));

@@ -147,7 +147,7 @@ function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
 			}),
 		),
 		planned: noise,
-		// A draw of noise that was shown is paid for, even if a crash makes another one necessary.
+		// A revealed draw of noise is charged, even if a crash makes another draw necessary.
 		charges: () =>
 			event === undefined || noise === null
 				? []

@@ -26,7 +26,7 @@ export interface TagFiles {
 	/** The other party's tags, sorted. */
 	readonly sorted: string;
 	readonly chunkKeys: number;
-	/** For what does not fit in memory. */
+	/** The directory for data that does not fit in memory. */
 	readonly directory: string;
 }
 
@@ -106,7 +106,10 @@ export const psiWorkerTasks: PsiWorkerTasks = {
 	},
 };
 
-/** Keys of a list are different, and so are their tags: no own records are to blame. */
+/**
+ * Attributes the error to the other party. The keys of a list and their tags are distinct, so local records
+ * cannot be the cause.
+ */
 function asTheirs(cause: unknown): unknown {
 	if (!hasCode(cause, "psi.same_keys")) return cause;
 	const what =

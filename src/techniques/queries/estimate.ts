@@ -7,12 +7,13 @@
 export interface NoiseLaw {
 	readonly standardDeviation: number;
 	/**
-	 * Half-width of the 95 % interval of a linear combination, in its standard deviations. Gaussian:
-	 * the normal quantile. Laplace: ln(20) / sqrt(2), or more where the law is so narrow that its
-	 * being discrete shows; what one coordinate needs, and no less than a sum of several does.
+	 * The half-width of a linear combination's 95% interval, in standard deviations. For Gaussian noise it is
+	 * the normal quantile. For Laplace noise it is ln(20) / sqrt(2), or more if the distribution is narrow
+	 * enough for its discreteness to matter. That is the value for one coordinate, and a sum of several needs
+	 * no more.
 	 */
 	readonly deviationsFor95: number;
-	/** P[|noise| > this] <= chance, for one coordinate. */
+	/** Returns a bound t such that P[|noise| > t] <= chance for one coordinate. */
 	readonly tail: (chance: number) => number;
 	/** Bound on what rounding to integer units adds to a coordinate of values, in records. */
 	readonly rounding: number;
@@ -35,16 +36,17 @@ export function gaussianLaw(standardDeviation: number, rounding: number): NoiseL
 	return {
 		standardDeviation,
 		deviationsFor95: 1.959963984540054,
-		// P[|Z| > t] <= exp(-t^2 / 2). Upwards to sixteenths: every participant computes a federation's
-		// answer, and the last bits of a logarithm differ between processors.
+		// P[|Z| > t] <= exp(-t^2 / 2). Round up to sixteenths, because every participant computes the answer and
+		// the last bits of a logarithm differ between processors.
 		tail: (chance) => standardDeviation * (Math.ceil(16 * Math.sqrt(-2 * Math.log(chance))) / 16),
 		rounding,
 	};
 }
 
 /**
- * @param scale b of the discrete Laplace law exp(-|x| / b), in integer units
- * @param units that one record counts for
+ * Describes discrete Laplace noise.
+ * @param scale b of the distribution exp(-|x| / b), in integer units
+ * @param units the integer units per record
  */
 export function laplaceLaw(scale: number, units: number, rounding: number): NoiseLaw {
 	const decay = Math.exp(-1 / scale);
@@ -60,7 +62,10 @@ export function laplaceLaw(scale: number, units: number, rounding: number): Nois
 	};
 }
 
-/** An estimate whose noise is a linear combination, with its bounds where the true answer has any. */
+/**
+ * Returns an estimate whose noise is a linear combination, limited by the bounds of the true answer if it has
+ * any.
+ */
 export function linearEstimate(
 	law: NoiseLaw,
 	terms: { readonly value: number; readonly standardError: number; readonly rounding?: number },
@@ -72,19 +77,19 @@ export function linearEstimate(
 	return { value, standardError, interval: [within(value - reach), within(value + reach)] };
 }
 
-/** Sums of decimal fractions miss whole numbers by their last bits: that must not cost one. */
+/** A tolerance for sums of decimal fractions, whose rounding errors must not shift a count by one. */
 const LAST_BITS = 1e-6;
 
-/** A count of records: it is whole and not below 0, and so are the ends of its interval. */
+/** Estimates a count of records. The ends of its interval are non-negative integers, like the true count. */
 export function countEstimate(law: NoiseLaw, value: number, terms = 1): Estimate {
 	const standardError = law.standardDeviation * Math.sqrt(terms);
 	return { value, standardError, interval: countsWithin(value, law.deviationsFor95 * standardError) };
 }
 
-/** The least and the largest number of records that a noisy count may stand for, give or take `reach`. */
+/** Returns the minimum and maximum true counts within `reach` of a noisy count. */
 export function countsWithin(value: number, reach: number): [number, number] {
 	const low = Math.max(0, Math.ceil(value - reach - LAST_BITS));
 	const high = Math.max(0, Math.floor(value + reach + LAST_BITS));
-	// No whole number within: those around it.
+	// If the range contains no integer, return the two around it.
 	return low <= high ? [low, high] : [high, low];
 }

@@ -44,19 +44,26 @@ export interface LocalPlan {
 	 * an extra (1 + e^epsilon) times this, with epsilon from the event.
 	 */
 	readonly totalVariationDistance: number;
-	/** Charge the event before this is called. @throws AlthingError `query.*`, of columns alone */
+	/**
+	 * Answers the query. Charge the event before calling this.
+	 * @throws AlthingError `query.*`, depending only on the columns
+	 */
 	answer(records: Queried, words?: RandomWords): QueryAnswer;
 }
 
 /** A local query is planned as a federation of one. */
 const ALONE = { participants: 1, corruption: 0, minimumSurvivors: 1 };
-/** Units for a value that need not be whole: its rounding is below 2^-10 of what a record can add. */
+/**
+ * The integer units for a fractional value. They keep its rounding error below 2^-10 of a record's maximum
+ * contribution.
+ */
 const VALUE_UNITS = 2 ** 10;
 
 /**
- * Pure epsilon (no delta): discrete Laplace noise of scale touched / epsilon records on every
- * coordinate, charged as the `touched` discrete Laplace mechanisms a record takes part in. With a
- * delta or a noise multiplier: the plan of a federation of one, Gaussian noise, exactly sampled.
+ * Plans a query on one organization's records. With pure epsilon (no delta), every coordinate gets discrete
+ * Laplace noise of scale touched / epsilon records, charged as the `touched` mechanisms that a record takes
+ * part in. With a delta or a noise multiplier, it uses the plan of a one-member federation, with exactly
+ * sampled Gaussian noise.
  * @throws AlthingError `privacy.no_headroom`, `privacy.unreachable_target`
  */
 export function planLocally(spec: QuerySpec): LocalPlan {
@@ -89,7 +96,7 @@ function laplacePlan(spec: QuerySpec, epsilon: number): LocalPlan {
 	const cap = recordCap(spec.maximumRecordsPerSite, {});
 	const room = 2 ** Math.floor(Math.log2(RECORDS_RANGE / cap));
 	const units = counts ? 1 : Math.min(VALUE_UNITS, room);
-	// Upwards over the rounding of the quotient.
+	// Round up to cover the floating-point error of the division.
 	const scale = ((units * touched) / epsilon) * (1 + 2 ** -51);
 	const single: PrivacyEvent = { kind: "discreteLaplace", scale, sensitivity: units };
 	return {

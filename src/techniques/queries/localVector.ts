@@ -15,7 +15,10 @@ import { nodeAbove } from "./quantileTree.ts";
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "./records.ts";
 import { cellCount, type QueryOf, type QuerySpec } from "./spec.ts";
 
-/** F: steps of a record's value. A power of two, a multiple of every plan's unitsPerRecord. */
+/**
+ * F, the number of fixed-point steps in a record's value. It is a power of two and a multiple of every plan's
+ * unitsPerRecord.
+ */
 export const VALUE_STEPS = 2 ** 22;
 
 /** The largest rounding error of one record's value, as a share of what a record can add. Tied values all err alike. */
@@ -40,7 +43,7 @@ export function queryLocalVector(records: Queried, spec: QuerySpec, plan: LocalV
 	return inUnits(exactSums(records, spec, plan.length), plan);
 }
 
-/** Sums in steps, rounded to the plan's units and held to its bound. */
+/** Rounds sums from steps to the plan's units and clamps them to its bound. */
 export function inUnits(sums: Float64Array, plan: LocalVectorPlan): Int32Array {
 	const bound = plan.encoding.coordinateBound;
 	const coarse = VALUE_STEPS / plan.unitsPerRecord;
@@ -125,11 +128,11 @@ function addTo(sums: Float64Array, index: number): void {
 }
 
 export function clamp(value: number, [least, largest]: readonly [number, number]): number {
-	// A reader refuses what is not a number; a record that slipped through must not become unbounded.
+	// Readers reject non-numeric values, but a record that slips through must still be bounded.
 	return Number.isNaN(value) ? least : Math.max(least, Math.min(largest, value));
 }
 
-/** round(F share), never beyond F whatever the rounding of the division did. */
+/** Returns round(F share), clamped to [-F, F] to cover floating-point error in the division. */
 function steps(share: number): number {
 	return Math.max(-VALUE_STEPS, Math.min(VALUE_STEPS, Math.round(share * VALUE_STEPS)));
 }

@@ -18,15 +18,16 @@ export const DATE_EDGES: readonly number[] = Array.from(
 );
 
 /**
- * Standard errors above zero at which a cell counts as one that has records. Noise alone passes in one of a
- * column's cells, 200 at most, once in 6,000 columns (Gaussian tail 7.9e-7 each).
+ * The number of standard errors above zero at which a cell counts as non-empty. With at most 200 cells per
+ * column, noise alone exceeds it in one of 6,000 columns (the Gaussian tail is 7.9e-7 per cell).
  */
 export const CLEARLY_FILLED = 4.8;
 
 /**
- * @param edges of the cells
- * @param counts noisy, of each cell
- * @returns undefined where no cell clearly has records: there are too few for so much noise
+ * Estimates a column's bounds from a noisy histogram.
+ * @param edges the cells' edges
+ * @param counts the noisy count of each cell
+ * @returns undefined if the noise is too large for any cell to be clearly non-empty
  */
 export function boundsFrom(
 	edges: readonly number[],

@@ -5,7 +5,7 @@ import type { QueryOf } from "./spec.ts";
 
 export interface MomentAnswer<Kind extends "mean" | "variance"> {
 	readonly kind: Kind;
-	/** Null where the noisy count is too small against its noise for a ratio to mean anything. */
+	/** Null if the noisy count is too small relative to its noise for a meaningful ratio. */
 	readonly estimate: Estimate | null;
 	readonly records: Estimate;
 }
@@ -14,9 +14,9 @@ export interface MomentAnswer<Kind extends "mean" | "variance"> {
 const MIN_DEVIATIONS = { mean: 5, variance: 10 };
 
 /**
- * Mean = centre + half-width x S / N. The interval is Fieller's: the values theta for which
- * S - theta N, of standard deviation sigma sqrt(1 + theta^2), is not surprising; it needs no
- * approximation of the ratio's law.
+ * Estimates the mean as center + half-width x S / N. Fieller's interval contains every theta for which S -
+ * theta N, with standard deviation sigma sqrt(1 + theta^2), is consistent with 0. It needs no approximation
+ * of the ratio's distribution.
  */
 export function meanAnswer(
 	spec: Pick<QueryOf<"mean">, "bounds">,
@@ -81,7 +81,7 @@ export function varianceAnswer(
 }
 
 function enough(kind: "mean" | "variance", law: NoiseLaw, count: number): boolean {
-	// Half a record, for noise so small that five standard deviations are no record at all.
+	// Require at least half a record, in case five standard deviations of the noise are less than that.
 	return count >= Math.max(0.5, MIN_DEVIATIONS[kind] * law.standardDeviation);
 }
 

@@ -32,15 +32,18 @@ export interface QueryPlan {
 	readonly recordCap: number;
 	/** The standard deviation of each participant's noise share, in integer units. */
 	readonly sigmaLocal: number;
-	/** z, what the event is charged with. */
+	/** The noise multiplier z that the event is charged with. */
 	readonly noiseMultiplier: number;
 	/** The privacy cost of the released sum for any one record. */
 	readonly event: PrivacyEvent;
 }
 
-/** Noise of this many units: the r^2 = 4 that integerNoise.ts takes are 0.1 % of its variance, rounding is less. */
+/**
+ * The target standard deviation of the noise, in integer units. The r^2 = 4 that integerNoise.ts uses is then
+ * 0.1% of the variance, and rounding is less.
+ */
 const WANTED_SIGMA = 64;
-/** Per share, twice what planNoiseShares insists on. */
+/** The target standard deviation of a noise share: twice the minimum that planNoiseShares requires. */
 const WANTED_SIGMA_LOCAL = 8;
 /** With this many units, rounding fractions adds about 1% to the sensitivity. */
 const FRACTION_UNITS = 128;
@@ -50,7 +53,7 @@ const MAX_UNITS = 2 ** 20;
  */
 const MULTIPLIER_STEPS = 2 ** 20;
 const MODULUS_BITS = 32;
-/** Standard deviations of noise kept free beyond the worst-case sum, as in fixedPoint.ts. */
+/** Headroom above the worst-case sum, in standard deviations of the noise, as in fixedPoint.ts. */
 const NOISE_TAIL = 12;
 
 /**
@@ -127,7 +130,10 @@ export function planSums(
 	);
 }
 
-/** The epsilon and delta asked for must hold with all that is charged beside the event. */
+/**
+ * Checks that the requested epsilon and delta still hold with everything that is charged in addition to the
+ * event.
+ */
 function requireNegligibleSlack({ privacy }: Asked, plan: QueryPlan, who: Participation): void {
 	if ("noiseMultiplier" in privacy || privacy.delta === undefined) return;
 	const slack = slackDelta({
@@ -182,7 +188,7 @@ export function layoutOf(spec: QuerySpec): SumLayout {
 	}
 }
 
-/** The least power of two with noise of enough units. */
+/** Returns the smallest power of two at which the noise spans enough integer units. */
 function wantedUnits(noiseMultiplier: number, touched: number, who: Participation): number {
 	const perUnit = noiseMultiplier * Math.sqrt(touched);
 	const local = perUnit / Math.sqrt(Math.max(1, who.minimumSurvivors - knownShares(who)));
@@ -190,7 +196,7 @@ function wantedUnits(noiseMultiplier: number, touched: number, who: Participatio
 	return Math.min(MAX_UNITS, 2 ** Math.ceil(Math.log2(wanted)));
 }
 
-/** Undefined where the units are too coarse for the proof about shares. */
+/** Plans the noise shares. Returns undefined if the units are too coarse for their privacy proof. */
 function sharesOf(request: Parameters<typeof planNoiseShares>[0]): NoiseSharePlan | undefined {
 	try {
 		return planNoiseShares(request);

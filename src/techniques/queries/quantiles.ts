@@ -5,9 +5,9 @@ import type { QueryOf } from "./spec.ts";
 
 export interface QuantilesAnswer {
 	readonly kind: "quantiles";
-	/** Null where the noisy number of records is too small against its noise. */
+	/** Null if the noisy record count is too small relative to its noise. */
 	readonly quantiles: readonly QuantileEstimate[] | null;
-	/** Absent where the mechanism does not count. */
+	/** Absent if the mechanism does not count records. */
 	readonly records?: Estimate;
 }
 
@@ -22,9 +22,9 @@ interface QuantileEstimate {
 const MIN_DEVIATIONS = 5;
 
 /**
- * The quantile of a fraction p is where G(x) = #{records <= x} - p N changes sign. G is linear in
- * the cells, so its noise has a known law at every x, and the interval is all edges x at which
- * G(x) = 0 is within its 95 % interval.
+ * Estimates quantiles. The p-quantile is the point at which G(x) = #{records <= x} - p N changes sign. G is
+ * linear in the cells, so its noise has a known distribution at every x. The interval covers all edges x at
+ * which the 95% interval of G(x) contains 0.
  */
 export function quantilesAnswer(
 	spec: Pick<QueryOf<"quantiles">, "bounds" | "levels" | "fractions">,

@@ -50,7 +50,7 @@ export function withNoiseShare(
 	};
 }
 
-/** The state after the round: the answer, which every participant computes bit for bit alike. */
+/** Returns the state after the round. It holds the answer, which is bit-identical at every participant. */
 export function answerState(
 	spec: QuerySpec,
 	plan: QueryPlan,
@@ -62,9 +62,10 @@ export function answerState(
 }
 
 /**
- * The answer in a state; undefined before the round.
- * @param spec of the job. With it, an answer that an earlier version may have truncated carries a warning
- * @throws AlthingError `query.bad_state` for bytes that are no such state
+ * Returns the answer stored in a state, or undefined before the round.
+ * @param spec the job's query. If given, an answer that an earlier version may have truncated carries a
+ *   warning
+ * @throws AlthingError `query.bad_state` if the bytes are not a query state
  */
 export function answerIn(state: Uint8Array, spec?: QuerySpec): QueryAnswer | undefined {
 	try {

@@ -8,18 +8,18 @@ import { caseless, normalText } from "../../data/features/text.ts";
 import type { Category, Condition, Dimension } from "./spec.ts";
 
 /**
- * Records in the codes of their source (as passes hand them out, before `prepare` scales them to a model's range), with
- * what each column is. All of it comes from the public description: it must not depend on the records.
+ * Records in their source's codes, before `prepare` scales them to a model's range, with metadata for each
+ * column. All metadata comes from the public schema and must not depend on the records.
  */
 export interface QueryRecords {
 	/** `labelNames` is the public list of classes. */
 	readonly dataset: Dataset<Floats>;
 	readonly label: { readonly column: string; readonly kind: "class" | "number" } | { readonly kind: "none" };
-	/** One for each column; all are numbers without it. */
+	/** One entry per column. If absent, all columns are numeric. */
 	readonly features?: readonly FeatureColumn[] | undefined;
 }
 
-/** One column; one of texts yields indices into the public list `names`. */
+/** One column. A text column yields indices into the public list `names`. */
 interface Column {
 	readonly name: string;
 	readonly names: readonly string[] | undefined;
@@ -48,7 +48,10 @@ function columnOf({ dataset, label, features: kinds }: QueryRecords, given: stri
 	return { name, names: namesIn(kinds?.[index]), at: (row) => features[row * columns.length + index]! };
 }
 
-/** A column's name in the schema's spelling, whatever its case unless that distinguishes two; undefined for none. */
+/**
+ * Returns a column's name as the schema spells it, or undefined if there is no such column. Case is ignored
+ * unless it distinguishes two columns.
+ */
 export function columnNamed({ dataset, label }: QueryRecords, given: string): string | undefined {
 	const names = [...dataset.columns, ...(label.kind === "none" ? [] : [label.column])];
 	if (names.includes(given)) return given;
@@ -61,7 +64,10 @@ function namesIn(column: FeatureColumn | undefined): readonly string[] | undefin
 	return column?.kind === "yes-no" ? ["no", "yes"] : undefined;
 }
 
-/** The public list of a column of texts. @throws AlthingError `query.unknown_column` */
+/**
+ * Returns the public list of a text column's values.
+ * @throws AlthingError `query.unknown_column`
+ */
 export function listedValues(records: QueryRecords, name: string): readonly string[] | undefined {
 	return columnOf(records, name).names;
 }
@@ -80,8 +86,8 @@ export function numberOf(records: QueryRecords, name: string): (row: number) => 
 }
 
 /**
- * Whether a row meets every condition, and has a value in each of the columns `measured`: a missing one is no number
- * that could be added up.
+ * Returns a test of whether a row meets every condition and has a value in each `measured` column. Missing
+ * values cannot be summed.
  * @throws AlthingError `query.unknown_column`, `query.not_numeric`, `query.not_categorical`
  */
 export function rowFilter(

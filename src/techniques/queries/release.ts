@@ -17,7 +17,10 @@ import { exactSums, sumScale, VALUE_STEPS } from "./localVector.ts";
 import { numberOf, type QueryRecords, rowFilter } from "./records.ts";
 import { boundsSchema, categoricalSchema, columnName, parsedQuery, whereSchema } from "./spec.ts";
 
-/** Most answers that all queries of one release may choose among: each costs an exponential to some hundred bits. */
+/**
+ * The maximum number of candidate answers across all queries of a release. Each costs one exponential at a
+ * few hundred bits of precision.
+ */
 const MAX_ANSWERS = 262_144;
 
 const answersSchema = z
@@ -57,7 +60,7 @@ const questionSchema = z.discriminatedUnion("kind", [
 
 type ReleaseQuery = z.infer<typeof questionSchema>;
 
-/** Queries to be answered together, checked; unknown keys are refused. */
+/** The schema of a set of queries that are answered together. It rejects unknown keys. */
 export const queryReleaseSchema = z.strictObject({
 	epsilon: z.number().min(1e-3).max(100).describe("The total epsilon of all queries."),
 	queries: z
@@ -73,14 +76,17 @@ export const queryReleaseSchema = z.strictObject({
 export type QueryRelease = z.infer<typeof queryReleaseSchema>;
 
 /**
- * Queries from an untrusted object, defaults filled in.
- * @throws AlthingError `query.invalid` naming each key that is wrong
+ * Parses a release from an untrusted object and fills in defaults.
+ * @throws AlthingError `query.invalid` naming each invalid key
  */
 export function parseQueryRelease(value: unknown): QueryRelease {
 	return parsedQuery(value, queryReleaseSchema);
 }
 
-/** Public answers that a query chooses among; a quantile's number of choices follows from the records. */
+/**
+ * Returns the number of public candidate answers of a query. A quantile's number of candidates depends on the
+ * records.
+ */
 function answerCount(query: ReleaseQuery): number {
 	if ("answers" in query) return stepsOf(query.answers);
 	return "by" in query ? query.by.categories.length : 0;
@@ -96,20 +102,20 @@ export interface ReleasedAnswer {
 	/** The privacy cost of this answer. */
 	readonly event: PrivacyEvent;
 	/**
-	 * With 95 % probability the answer is no farther than this from the true one (if that lies in the
-	 * domain): in units of the answer, in ranks for a quantile, in records for the mode.
+	 * With 95% probability, the answer is within this distance of the true value, provided that value is in the
+	 * domain. It is in ranks for a quantile, in records for the mode, and otherwise in the answer's unit.
 	 */
 	readonly error95: number;
 }
 
-/** One query made ready: what it costs is known before a record is read. */
+/** A prepared query, whose privacy cost is known before any record is read. */
 interface Selection {
 	readonly event: PrivacyEvent;
 	readonly error95: number;
 	readonly answer: (records: QueryRecords) => number | string;
 }
 
-/** The event of all queries together: what is charged before {@link releaseQueries} is called. */
+/** Returns the composed privacy event of all queries. Charge it before calling {@link releaseQueries}. */
 export function releaseEvent(release: QueryRelease): PrivacyEvent {
 	return composed(...selectionsOf(release, new RandomWords()).map(({ event }) => event));
 }
@@ -130,7 +136,7 @@ export function releaseQueries(
 
 function selectionsOf({ epsilon, queries }: QueryRelease, words: RandomWords): Selection[] {
 	const total = queries.reduce((sum, { weight }) => sum + weight, 0);
-	// Downwards over the rounding of the shares, so that they cost no more than epsilon together.
+	// Round each query's share down, so that the total does not exceed epsilon.
 	return queries.map((query) =>
 		selectionOf(query, ((epsilon * query.weight) / total) * (1 - 2 ** -40), words),
 	);
@@ -176,13 +182,13 @@ function selectionOf(query: ReleaseQuery, epsilon: number, words: RandomWords): 
 	}
 }
 
-/** Answers and truths are kept within it: scores stay below 2^51. */
+/** Candidates and true values stay within this many steps, which keeps scores below 2^51. */
 const FARTHEST_STEPS = 2 ** 50;
 
 /**
- * An answer near a number that one record moves by at most `unit`, in steps of unit / VALUE_STEPS.
- * The chance to be t beyond the nearest candidate is at most 2 exp(-eta t) / (1 - exp(-eta L / 2)), L
- * the width of the domain: two geometric tails over at least one half of the domain.
+ * Selects an answer near a value of sensitivity `unit`, in steps of unit / VALUE_STEPS. The probability of
+ * landing t farther away than the nearest candidate is at most 2 exp(-eta t) / (1 - exp(-eta L / 2)), where L
+ * is the width of the domain. The bound divides two geometric tails by the mass of at least half the domain.
  */
 function nearestAnswer(
 	{ answers }: Extract<ReleaseQuery, { kind: "count" | "sum" }>,
@@ -205,7 +211,7 @@ function nearestAnswer(
 		event: mechanism.event,
 		error95: step / 2 + Math.log(40 / -Math.expm1((-rate * (largest - least)) / 2)) / rate,
 		answer: (records) => {
-			// Moves no two numbers apart, and keeps every distance small enough to be a score.
+			// Clamping does not increase the sensitivity, and it keeps every distance small enough to be a score.
 			const truth = Math.max(-FARTHEST_STEPS, Math.min(FARTHEST_STEPS, trueSteps(records)));
 			const candidates = Float64Array.from({ length: stepsOf(answers) }, (_, index) => least + index * step);
 			return candidates[mechanism.select(candidates.map((one) => -Math.abs(toSteps(one) - truth)))]!;

@@ -26,7 +26,7 @@ export const boundsSchema = z
 /** A class by its name, or the number itself for a numeric column. */
 const categorySchema = z.union([z.string().min(1).max(200), z.number()]);
 
-/** Whether no two stand for the same records. */
+/** Whether all categories select different records. */
 function differ(categories: readonly (string | number)[]): boolean {
 	return new Set(categories.map(String)).size === categories.length;
 }
@@ -88,14 +88,17 @@ const privacySchema = z.union([
 	z.strictObject({
 		noiseMultiplier: z
 			.number()
-			// Less noise would have an epsilon at which its distance to the exact law is no trifle (plan.ts).
+			// With less noise, epsilon is so large that the distance to the exact distribution is not negligible
+			// (plan.ts).
 			.min(0.2)
 			.max(1e6)
 			.describe("The standard deviation of the Gaussian noise, divided by the query's L2 sensitivity."),
 	}),
 ]);
 
-/** Across a federation: charters and policies state what they allow in epsilon and delta. */
+/**
+ * The privacy parameters of a federated query. Charters and policies state their limits in epsilon and delta.
+ */
 export const federatedPrivacySchema = z.strictObject({
 	epsilon: epsilonSchema,
 	delta: z
@@ -118,10 +121,10 @@ export const whereSchema = z
 	.default([])
 	.describe("Conditions that a record must all satisfy. Every record is charged, whether or not it matches.");
 
-/** Most cells that one query may have. */
+/** The maximum number of cells in a query. */
 const MAX_DOMAIN = 65_536;
 
-/** The kinds of queries, with the privacy parameters that they are asked under. */
+/** Builds the schema of all query kinds with the given privacy parameters. */
 function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 	const common = {
 		where: whereSchema,
@@ -202,7 +205,7 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 	]);
 }
 
-/** One query, checked; unknown keys are refused. */
+/** The schema of one query. It rejects unknown keys. */
 const querySpecSchema = queriesUnder(privacySchema);
 /** One query of a federation, which states epsilon and delta. */
 export const federatedQuerySchema = queriesUnder(federatedPrivacySchema);
@@ -220,8 +223,8 @@ export function cellCount(dimension: Dimension): number {
 }
 
 /**
- * A query from an untrusted object, defaults filled in.
- * @throws AlthingError `query.invalid` naming each key that is wrong
+ * Parses a query from an untrusted object and fills in defaults.
+ * @throws AlthingError `query.invalid` naming each invalid key
  */
 export function parseQuerySpec(value: unknown): QuerySpec {
 	return parsedQuery(value, querySpecSchema);

@@ -10,8 +10,9 @@ import type { QueryRecords } from "./records.ts";
 import type { QuerySpec } from "./spec.ts";
 
 /**
- * Sums as `exactSums` of the whole records has them: whole numbers, whose order does not matter.
- * @throws AlthingError `query.*` of columns alone, `data.*`
+ * Streams the records and returns the same sums as `exactSums`. They are integers, so the order of the
+ * records does not matter.
+ * @throws AlthingError `query.*`, depending only on the columns; `data.*`
  */
 export async function streamedSums(
 	source: RecordSource,

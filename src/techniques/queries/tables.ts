@@ -3,14 +3,14 @@ import { countEstimate, countsWithin, type Estimate, type NoiseLaw } from "./est
 import { cellCount, type Dimension, type QueryOf } from "./spec.ts";
 
 /**
- * Noisy counts, each with the same noise. They are left as they are: unbiased, so that sums of
- * them stay so; a count may be negative or no whole number.
+ * Noisy counts with identically distributed noise. A count may be negative or fractional: leaving them
+ * unadjusted keeps the counts and their sums unbiased.
  */
 export interface NoisyCounts {
 	readonly counts: readonly number[];
 	/** The standard error of each count. */
 	readonly standardError: number;
-	/** Each count +- this is a 95 % interval, one cell at a time. */
+	/** The half-width of each count's 95% interval. It holds per cell, not simultaneously. */
 	readonly halfWidth95: number;
 }
 
@@ -40,8 +40,8 @@ export interface TopKAnswer {
 	readonly kind: "topK";
 	readonly column: string;
 	/**
-	 * The k largest noisy counts, largest first. The intervals hold for all categories at once with
-	 * 95 %, because the largest of many noisy counts is likely one whose noise was large.
+	 * The k largest noisy counts, in descending order. The 95% intervals hold simultaneously for all
+	 * categories, because selecting the largest counts favors those with large noise.
 	 */
 	readonly top: readonly { readonly category: string; readonly count: Estimate }[];
 }
@@ -100,7 +100,7 @@ export function topKAnswer(spec: QueryOf<"topK">, law: NoiseLaw, values: Float64
 	};
 }
 
-/** @param terms cells that each count is a sum of */
+/** @param terms the number of cells summed in each count */
 function noisyCounts(law: NoiseLaw, values: Float64Array, terms: number): NoisyCounts {
 	const standardError = law.standardDeviation * Math.sqrt(terms);
 	return {
@@ -110,7 +110,7 @@ function noisyCounts(law: NoiseLaw, values: Float64Array, terms: number): NoisyC
 	};
 }
 
-/** The column and what its cells are called. */
+/** Returns a dimension's column and the labels of its cells. */
 export function axisOf(dimension: Dimension): Axis {
 	const { column } = dimension;
 	if ("categories" in dimension) return { column, cells: dimension.categories.map(String) };

@@ -107,7 +107,7 @@ interface AskedSum {
 	readonly hash: Uint8Array;
 	readonly kind: string;
 	readonly privacy: { readonly epsilon: number };
-	/** Whose records are read, and charged. */
+	/** The partitions that are read and charged. */
 	readonly partitions: readonly Partition[];
 }
 
@@ -118,7 +118,8 @@ export function oneSumPlan(
 	plan: QueryPlan,
 ): Omit<SumPlan, "initialState" | "passes"> {
 	const { length, event } = plan;
-	// Exact numbers that its square roots and fractions give alike on every processor: no exponentials.
+	// These numbers come from square roots and fractions, not exponentials, so they are identical on every
+	// processor.
 	const { scale, modulusBits, coordinateBound, sensitivity, wrapProbability } = plan.encoding;
 	return {
 		rounds: 1,

@@ -54,7 +54,7 @@ import type { LocalVectors } from "./robustness/shares/sharedRule.ts";
 
 type Job = LocalJob<ResolvedJobSpec, TrainingPlan>;
 
-/** Data in memory, graphs compiled, noise tables built. */
+/** A cached job with its data loaded, graphs compiled and noise tables built. */
 interface OpenSite extends CachedJob {
 	readonly data: LocalData;
 	readonly trainer: Trainer;

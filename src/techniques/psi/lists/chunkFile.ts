@@ -49,7 +49,7 @@ export class ChunkFile {
 		return this.#file.datasync();
 	}
 
-	/** @returns undefined for one that is not there */
+	/** @returns undefined if the chunk is missing */
 	async read(chunk: number): Promise<Uint8Array | undefined> {
 		return this.#chunks.has(chunk) ? readChunk(this.#file, chunk, this.#chunkBytes) : undefined;
 	}

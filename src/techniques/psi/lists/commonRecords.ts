@@ -58,14 +58,14 @@ export async function* commonRecords(directory: string, common: IndexSet): Async
 export interface CommonRecords {
 	/** The number of matching keys. Similar names can match by several. With passes, only listed keys count. */
 	readonly matches: number;
-	/** Records here that have them. */
+	/** The number of local records that have these keys. */
 	readonly records: number;
 }
 
 export interface CommonFileRequest extends KeyHashing {
 	/** The directory of the key list. */
 	readonly directory: string;
-	/** Records that the list was made of. */
+	/** The number of records that the list was built from. */
 	readonly records: number;
 	/** The intersection, as the bytes of an {@link IndexSet}. */
 	readonly common: Uint8Array;

@@ -1,6 +1,6 @@
 /** A bit set over the indices of a list, which holds the result of a comparison. */
 export class IndexSet {
-	/** The lowest bit of the first byte is the first place's. */
+	/** The bitmap. Index 0 is the lowest bit of the first byte. */
 	readonly bytes: Uint8Array;
 
 	/** @param of the number of bits, or existing bytes */

@@ -42,26 +42,29 @@ export interface ListedKeys {
 	readonly keys: number;
 	/** The number of dummy keys that will match in the other party's count. */
 	readonly added: number;
-	/** Records that the source has. */
+	/** The number of records in the source. */
 	readonly records: number;
-	/** Those of them whose key could not be read. */
+	/** The number of records whose key could not be read. */
 	readonly unreadable: number;
 	/** With passes: readable records that share each of their match keys with another person's record. */
 	readonly ambiguous?: number;
 }
 
-/** In the order of places, {@link HASH_BYTES} each. */
+/** The file of hashes in list order, {@link HASH_BYTES} each. */
 const HASHES = "hashes";
-/** Which records have a key: its place and the record's number, from 0, as 32-bit words; in the order of places. */
+/**
+ * The file that maps keys to records, in list order. Each entry is two 32-bit words: the key's index and the
+ * record's zero-based number.
+ */
 const RECORDS = "records";
 const PAIR_BYTES = 8;
-/** In place of a record's number. */
+/** The record number of an entry that has no record. */
 const NO_RECORD = 0xffffffff;
 
 const HASH_WORDS = HASH_BYTES / 4;
 /** The prefix of a hash that is encrypted to shuffle the list. */
 const HEAD_BYTES = 16;
-/** Random hashes that are drawn at a time. */
+/** The number of random hashes drawn at a time. */
 const FILLED_AT_ONCE = 4096;
 
 /** The length of a dataset's list of keys, before the steps of a sum and noise. */
@@ -70,10 +73,12 @@ export function paddedKeys(publicRecords: number, forms: KeyForms): number {
 }
 
 /**
- * Writes the list. Its length follows from the request alone, because the other organization sees it without noise.
- * @param keys as the source has them, in blocks
- * @param numberOf a record of the block that is being read, where its value is asked for
- * @throws AlthingError `psi.same_keys`, `data.changed` for more than `maximumRecords`, and what the source throws
+ * Writes the list. Its length depends only on the request, because the other organization sees it without
+ * noise.
+ * @param keys the source's raw keys, in blocks
+ * @param numberOf returns the value of a record in the current block, if values are needed
+ * @throws AlthingError `psi.same_keys`, `data.changed` for more than `maximumRecords`, and any error of the
+ *   source
  */
 export async function listKeys(
 	keys: AsyncIterable<readonly string[]>,
@@ -186,7 +191,10 @@ class ShuffledEntries {
 	}
 }
 
-/** Durable when it returns. @returns keys of the list */
+/**
+ * Writes the list durably.
+ * @returns the number of keys in the list
+ */
 function writeList(directory: string, parts: Iterable<SortedPart>, decipher: Decipheriv): number {
 	decipher.setAutoPadding(false);
 	const hashes = openSync(join(directory, HASHES), "w", 0o600);
@@ -235,7 +243,10 @@ function isNew(entries: Uint32Array, order: Uint32Array, i: number): boolean {
 	return compared(entries, a, entries, b, HASH_WORDS) !== 0;
 }
 
-/** Hashes of own keys, {@link HASH_BYTES} each. @param from the first one's place */
+/**
+ * Reads hashes of local keys, {@link HASH_BYTES} each.
+ * @param from the index of the first key
+ */
 export async function hashesFrom(directory: string, from: number, count: number): Promise<Uint8Array> {
 	const file = await open(join(directory, HASHES));
 	try {
@@ -253,11 +264,11 @@ export async function listedPairs(directory: string): Promise<number> {
 	return size / PAIR_BYTES;
 }
 
-/** Records that have a key of the list, with its place and its hash, in the order of places. */
+/** Yields the records that have a key on the list, with the key's index and hash, in list order. */
 export async function* recordsByIndex(directory: string): AsyncIterable<{
 	readonly place: number;
 	readonly record: number;
-	/** Valid until the next one is asked for. */
+	/** Valid only until the next item is requested. */
 	readonly hash: Uint32Array;
 }> {
 	const file = await open(join(directory, RECORDS));

@@ -27,8 +27,8 @@ export type KeyPass<K extends Kind = Kind> = {
 export type KeyPassResult<K extends Kind = Kind> = KeyPasses[K]["result"];
 
 /**
- * @param numberOf as {@link listKeys} takes it
- * @throws AlthingError `psi.same_keys`, `data.changed`, and what the source throws
+ * @param numberOf see {@link listKeys}
+ * @throws AlthingError `psi.same_keys`, `data.changed`, and any error of the source
  */
 export function passOverKeys(
 	keys: AsyncIterable<readonly string[]>,
@@ -47,7 +47,7 @@ export function passOverKeys(
 	}
 }
 
-/** The column that a pass wants beside the keys. */
+/** Returns the column that a pass needs in addition to the keys. */
 export function columnIn(pass: KeyPass): string | undefined {
 	return pass.kind === "list" ? pass.request.sum?.value?.column : undefined;
 }

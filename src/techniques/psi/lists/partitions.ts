@@ -54,7 +54,7 @@ export class Partitions {
 
 	/** @param from where the entry begins in `source`, in words */
 	add(source: Uint32Array, from = 0): void {
-		// A shift by 32 is one by 0.
+		// JavaScript treats a shift by 32 as a shift by 0.
 		const part = this.#shift === 32 ? 0 : (source[from] as number) >>> this.#shift;
 		const buffer = this.#buffers[part] as Uint32Array;
 		let to = this.#filled[part] as number;
@@ -82,7 +82,7 @@ export class Partitions {
 		}
 	}
 
-	/** Nothing is left of the entries. */
+	/** Deletes all entries, on disk and in memory. */
 	remove(): void {
 		for (const [part, buffer] of this.#buffers.entries()) {
 			rmSync(this.#pathOf(part), { force: true });

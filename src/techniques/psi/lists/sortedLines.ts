@@ -10,7 +10,7 @@ import {
 	writeSync,
 } from "node:fs";
 
-/** First numbers whose lines are put in order at a time. */
+/** Lines are sorted in batches that span this many values of their first number. */
 const NUMBERS_AT_ONCE = 2 ** 16;
 const BUFFER_BYTES = 2 ** 16;
 /** Both numbers, and the line's length in bytes. */
@@ -22,8 +22,8 @@ export class SortedLines {
 	readonly #filled: number[];
 
 	/**
-	 * @param path that files' names begin with
-	 * @param numbers first numbers are below it, and spread evenly
+	 * @param path the prefix of the file names
+	 * @param numbers an exclusive upper bound on the lines' first numbers, which are evenly distributed
 	 */
 	constructor(path: string, numbers: number) {
 		this.#path = path;
@@ -51,7 +51,7 @@ export class SortedLines {
 		this.#filled[part] = at + HEADER_BYTES + bytes;
 	}
 
-	/** Writes them to a file for its owner alone, durably. Nothing else is left of them. */
+	/** Durably writes the sorted lines to a file that only its owner can read, and deletes all other copies. */
 	write(path: string, header: string): void {
 		const file = openSync(path, "w", 0o600);
 		try {

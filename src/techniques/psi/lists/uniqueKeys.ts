@@ -30,7 +30,7 @@ export class UniqueKeys {
 		return true;
 	}
 
-	/** The number of records of which a key was kept. */
+	/** The number of records with at least one kept key. */
 	get recordsWithKey(): number {
 		return this.#withKey.count;
 	}

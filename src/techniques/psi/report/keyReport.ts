@@ -7,10 +7,10 @@ import { Outcomes, outcomeOf } from "./outcomes.ts";
 import type { KeyReport, KeyShape } from "./schema.ts";
 import { KeyWarnings } from "./warnings.ts";
 
-/** Spellings that are remembered, to find those that normalization merges. */
+/** The maximum number of spellings remembered to detect those that normalization merges. */
 const MAX_SPELLINGS = 250_000;
 const MERGED_EXAMPLES = 3;
-/** For each field and outcome. */
+/** The maximum number of shapes per field and outcome. */
 const MAX_SHAPES = 200;
 const SHOWN_SHAPES = 3;
 const SHOWN_CHARACTERS = 60;
@@ -21,7 +21,7 @@ export interface KeyReportRequest {
 	readonly withExamples: boolean;
 }
 
-/** @param keys as the source has them, in blocks */
+/** @param keys the source's raw keys, in blocks */
 export async function reportOnKeys(
 	keys: AsyncIterable<readonly string[]>,
 	{ forms, withExamples }: KeyReportRequest,
@@ -96,7 +96,7 @@ class Shapes {
 	}
 }
 
-/** Keys that are written differently and read alike. */
+/** Tracks keys that are spelled differently but normalize to the same value. */
 class Merges {
 	readonly examples: string[][] = [];
 	/** Maps each normal form to its first spelling. */

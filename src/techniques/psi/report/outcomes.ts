@@ -48,7 +48,10 @@ export class Outcomes {
 	}
 }
 
-/** Whether a job can use these keys. @param keys as the source has them, in blocks */
+/**
+ * Whether a job can use these keys.
+ * @param keys the source's raw keys, in blocks
+ */
 export async function areUsable(keys: AsyncIterable<readonly string[]>, forms: KeyForms): Promise<boolean> {
 	const outcomes = new Outcomes(forms);
 	for await (const block of keys) {

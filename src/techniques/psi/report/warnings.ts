@@ -8,7 +8,7 @@ import { expectedRecall } from "../defaultPasses.ts";
 import type { OutcomeCounts } from "./schema.ts";
 
 const WANTED_RECALL = 0.95;
-/** A smaller share of a field's values is taken for typing errors. */
+/** A problem that affects a smaller share of a field's values is treated as typos. */
 const NOTABLE_SHARE = 0.05;
 /** Two key columns are often one identifier, such as a ward and a number. */
 const FEWEST_FUZZY_FIELDS = 3;
@@ -65,7 +65,7 @@ export class KeyWarnings {
 		if (fields >= FEWEST_FUZZY_FIELDS) this.#withManyFields++;
 	}
 
-	/** @param outcomes of each field */
+	/** @param outcomes the outcome counts of each field */
 	all(outcomes: readonly OutcomeCounts[]): AnswerWarning[] {
 		const ofFields = fieldNames(this.#forms.fields).flatMap((name, i) => [
 			...unreadWarning(name, outcomes[i]!),

@@ -20,7 +20,7 @@ import { IndexSet } from "../lists/indexSet.ts";
 import { TRANSFER_LISTS, type TransferList } from "./lists.ts";
 import type { TransferWorkerTasks } from "./workerTasks.ts";
 
-/** Carries out a task, on whatever thread. */
+/** Runs a task on any thread. */
 export type TransferWorkers = <Name extends keyof TransferWorkerTasks>(
 	name: Name,
 	task: Parameters<TransferWorkerTasks[Name]>[1],
@@ -30,8 +30,8 @@ export interface TransferExchange {
 	/** Returns a chunk of one of this party's lists, identical each time. */
 	give(list: TransferList, chunk: number): Promise<Uint8Array>;
 	/**
-	 * A chunk of the other's.
-	 * @returns with an offer, how many keys the receiver has
+	 * Processes a chunk from the other party.
+	 * @returns the receiver's number of keys, if the chunk is an offer
 	 * @throws AlthingError `psi.wrong_transfer`, `psi.wrong_claim`
 	 */
 	take(list: TransferList, chunk: number, content: Uint8Array): Promise<number | undefined>;
@@ -68,8 +68,8 @@ export class ReceiverExchange implements TransferExchange {
 	}
 
 	/**
-	 * @param id 32 bytes, of this exchange alone
-	 * @param hashes of own keys, in shared memory
+	 * @param id 32 bytes, unique to this exchange
+	 * @param hashes the hashes of this party's keys, in shared memory
 	 * @throws AlthingError `psi.unplaced`
 	 */
 	static async open(
@@ -144,7 +144,10 @@ export class SenderExchange implements TransferExchange {
 		this.#values = sharedWords((hashes.length / HASH_WORDS) * CHOICES * VALUE_WORDS);
 	}
 
-	/** @param id 32 bytes, of this exchange alone @param hashes of own keys, in shared memory */
+	/**
+	 * @param id 32 bytes, unique to this exchange
+	 * @param hashes the hashes of this party's keys, in shared memory
+	 */
 	static async open(id: Uint8Array, hashes: Uint32Array, workers: TransferWorkers): Promise<SenderExchange> {
 		return new SenderExchange(id, hashes, workers);
 	}

@@ -23,17 +23,17 @@ export interface TransferWorkerTasks {
 		task: { readonly hashes: Uint32Array },
 	): Promise<LocalOutcome<ReceiverSide["table"]>>;
 	/**
-	 * The receiver's pairs of keys.
-	 * @property context of the exchange: the same on both sides
-	 * @property secret of its offer
+	 * Derives the receiver's key pairs.
+	 * @property context identifies the exchange, and is the same on both sides
+	 * @property secret the secret behind the receiver's offer
 	 */
 	pairKeys(
 		job: unknown,
 		task: { readonly context: Uint8Array; readonly secret: Scalar; readonly answer: Uint8Array },
 	): Promise<LocalOutcome<Pick<ReceiverSide, "zeros" | "ones">>>;
 	/**
-	 * The sender's keys, one of each pair, and where its own keys are to be looked for.
-	 * @property receiversKeys as many as the receiver has
+	 * Derives the sender's key of each pair, and the locations at which to look up the sender's own keys.
+	 * @property receiversKeys the receiver's number of keys
 	 */
 	chooseKeys(
 		job: unknown,

@@ -80,7 +80,7 @@ export function centralForm<Submitted extends Federated, Resolved extends Submit
 			const { items, ...status } = together.disclosure(federated(spec));
 			return {
 				...status,
-				// This organization adds all the noise, and no other member hears of the job.
+				// This organization adds all the noise, and no other member learns of the job.
 				items: items.map(({ what, assumes, ...item }) => ({
 					...item,
 					what: what.replace(`, ${summedOver({})}`, "").replace("global model", "model"),

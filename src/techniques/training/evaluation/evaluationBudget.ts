@@ -61,7 +61,7 @@ export interface EvaluationBudget {
 	readonly finalMultiplier: number | undefined;
 }
 
-/** Covers floating-point rounding, upwards. */
+/** A factor that rounds up to cover floating-point error. */
 const MARGIN = 1 + 2 ** -40;
 
 /**

@@ -38,7 +38,10 @@ const COARSE_STEP = 2 ** 8;
 const MAX_DEVIATION = MODULUS / 2 / COARSE_STEP / 16;
 /** The minimum standard deviation for a sum of discrete Gaussian shares (noiseShares.ts). */
 const MIN_SIGMA = 4;
-/** Integer units by which rounding can move a coordinate: 1, and far more than floating-point error for the rest. */
+/**
+ * The maximum rounding error of a coordinate, in integer units: 1, plus a generous margin for floating-point
+ * error.
+ */
 const ROUNDING = 1.25;
 
 export interface FinalEvaluationPlan {
@@ -92,7 +95,7 @@ export function planFinalEvaluation(
 	);
 }
 
-/** How far one record moves the three rounded sums on a grid, in L2 norm. */
+/** Returns the L2 sensitivity of the three rounded sums on a grid. */
 function reachAt(scale: number): number {
 	return Math.SQRT2 * scale + Math.sqrt(SUMS) * ROUNDING;
 }

@@ -20,13 +20,16 @@ export type RoundMetrics = {
 	readonly errorHigh?: number;
 	/** Standard error that noise leaves in `error`. */
 	readonly errorMargin?: number;
-	/** 1 if all of these are mostly noise. Programs still get them; people are not shown them (metricText.ts). */
+	/**
+	 * 1 if all of these metrics are mostly noise. Programs still receive them, but they are not displayed
+	 * (metricText.ts).
+	 */
 	readonly tooNoisy?: number;
 	/** 1 if the loss is mostly noise. */
 	readonly lossTooNoisy?: number;
 };
 
-/** Each record's loss counts at most this in an evaluation. */
+/** The cap on each record's loss in an evaluation. */
 export const LOSS_BOUND = 8;
 
 /** Sums over the held-out records, in any one unit. A record adds from 0 to 1 to the first two, and 1 to the count. */
@@ -61,7 +64,7 @@ export function metricsOf(sums: EvaluationSums, largestError: number | undefined
 	if (noiseVariance === 0) return count > 0 ? exactMetrics(sums, largestError) : {};
 	if (count <= 0) return { tooNoisy: 1 };
 	const countVariance = (isCountDerived ? 2 : 1) * noiseVariance;
-	// The rule goes by the count alone. One that looked at the score would show only the luckier draws.
+	// The rule depends only on the count. A rule that used the score would show only the luckier draws.
 	const widestWidth = 2 * Z_95 * Math.sqrt((isCountDerived ? 1 : 2) * noiseVariance);
 	const score = ratio(sums.score, count, [noiseVariance, isCountDerived ? noiseVariance : 0, countVariance]);
 	return {

@@ -15,7 +15,7 @@ const ITERATIONS = 400;
 export function secondEigenvalue(rows: readonly MixingRow[]): number {
 	const n = rows.length;
 	const diagonal = rows.map((row) => row.reduce((rest, { weight }) => rest - weight, 1));
-	// Any start that is no eigenvector; the golden ratio spreads it evenly.
+	// Any starting vector that is not an eigenvector works. The golden ratio spreads its entries evenly.
 	let vector = Float64Array.from({ length: n }, (_, index) => (0.6180339887498949 * (index + 1)) % 1);
 	let eigenvalue = 0;
 	if (!normalize(vector)) return 0;

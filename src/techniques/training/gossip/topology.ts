@@ -11,7 +11,7 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { shuffled } from "../selection/publicDraw.ts";
 import { secondEigenvalue } from "./spectralGap.ts";
 
-/** Graphs drawn to choose from. */
+/** The number of candidate graphs to draw. */
 const DRAWS = 8;
 
 export interface Topology {

@@ -65,7 +65,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	readonly backend = "own trainer";
 	readonly #model: Model;
 	readonly #protectsRecords: boolean;
-	/** Tells the process that it must not end even if every record fails. */
+	/** Signals to the process that it must keep running even if every record fails. */
 	readonly #privateFacts: TrainerMessage["facts"];
 	readonly #gradientFacts: TrainerMessage["facts"];
 	readonly #appendFacts: Pick<AskedClipping, "append">;
@@ -299,7 +299,7 @@ export function protectsRecords(privacy: ResolvedJobSpec["privacy"]): boolean {
 	return privacy.mechanism !== "none" && privacy.unit !== "client";
 }
 
-/** The same text for every cause, because it appears in the job's state. */
+/** Returns an error with the same text for every cause, because it appears in the job's state. */
 function noAnswer(): AlthingError {
 	return new AlthingError(
 		NO_ANSWER,

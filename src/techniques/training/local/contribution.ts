@@ -53,9 +53,15 @@ export interface Contribution {
 	readonly level: number;
 	/** Correlated noise: the participations in the vector (see CombinedSum). Otherwise empty. */
 	readonly participations: readonly string[];
-	/** Correlated noise: for the next round. It holds un-noised sums and never leaves the process. */
+	/**
+	 * With correlated noise, the history for the next round. It holds sums without noise and never leaves the
+	 * process.
+	 */
 	readonly history?: CorrelationHistory;
-	/** Error feedback: what was not sent, for the next round once this one is in a sum. It never leaves the process. */
+	/**
+	 * With error feedback, the unsent residual. It carries over to the next round once this contribution is
+	 * aggregated, and never leaves the process.
+	 */
 	readonly unsent?: Float32Array;
 	/** The client momentum, including this update. */
 	readonly momentum?: Float32Array;

@@ -34,7 +34,7 @@ export async function requireAnswers(
 	}
 }
 
-/** All columns at their lower bounds, at their upper ones, and in between. */
+/** Builds synthetic records with all columns at their lower bounds, at their upper bounds, and in between. */
 function publicRecords(features: Features): Float32Array {
 	const encoder = new FeatureEncoder(features);
 	const { layout, width } = encoder;

@@ -20,7 +20,7 @@ const UNREACHED = 1e9;
 /** Randomness such as dropout does not change a norm by this factor, but a mean over several records does. */
 const APART = 4;
 
-/** How a process is asked to clip. */
+/** The clipping settings sent to a trainer process. */
 export interface AskedClipping {
 	/** The L2 bound on one record's contribution. */
 	readonly norm: number;
@@ -31,7 +31,7 @@ export interface AskedClipping {
 }
 
 export interface Influence {
-	/** The clipping norm that was asked for. */
+	/** The requested clipping norm. */
 	readonly norm: number;
 	/** The largest change in the sum when one record was removed. */
 	readonly largest: number;

@@ -41,7 +41,7 @@ export interface LocalContext {
 	 * seed it.
 	 */
 	readonly random?: ((length: number) => Uint8Array) | undefined;
-	/** In place of `train` where the records do not fit in memory. */
+	/** Replaces `train` if the records do not fit in memory. */
 	readonly streamed?: StreamedRound | undefined;
 }
 
@@ -52,7 +52,7 @@ export interface LocalSteps {
 	readonly cluster: number;
 	/** FedNova: how many steps the direction was divided by; otherwise 0. */
 	readonly steps: number;
-	/** @param factor in [0, 1] that the direction is scaled by before it is summed */
+	/** @param factor the factor in [0, 1] that scales the direction before aggregation */
 	keep(factor: number): LocalState;
 }
 

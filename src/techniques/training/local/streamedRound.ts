@@ -19,7 +19,7 @@ const WINDOW_SHARE = 3 / 4;
 export type StreamedWork =
 	| { readonly kind: "batches"; readonly sampling: StepSampling; readonly stepsPerRound: number }
 	| { readonly kind: "gradient" }
-	/** Local epochs, each a pass. */
+	/** Local epochs, with one pass over the records for each. */
 	| { readonly kind: "epochs" };
 
 /**
@@ -77,7 +77,7 @@ export function roundsAPass(
 	if (work.kind !== "batches") return 0;
 	const { sampling, stepsPerRound } = work;
 	const rate = sampling.kind === "poisson" ? sampling.rate : 1 / sampling.separation;
-	// A record of a batch: float32 features and label, and its place in the batch.
+	// Each record in a batch stores float32 features, a float32 label and its index in the batch.
 	const recordBytes = 4 * (features + 1) + 8;
 	const bytesOf = (count: number) => maxSampleSize(count * stepsPerRound * rate * trainingRows) * recordBytes;
 	const room = memoryMiB * MiB * PLANNED_SHARE;

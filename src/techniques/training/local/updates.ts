@@ -272,7 +272,10 @@ function shrinkage(vector: Values, bound: number): number {
 	return Math.min(1, bound / normOf(vector));
 }
 
-/** Sampling more than the public expected batch foresees would break the bound on summation errors. */
+/**
+ * Rejects a sample that is too large for the public expected batch size, since it would break the bound on
+ * summation errors.
+ */
 function requireRoom(fits: boolean): void {
 	if (fits) return;
 	throw new AlthingError(

@@ -46,7 +46,7 @@ export interface AllocationState {
 	readonly level: number;
 	/** The lowest loss released so far; absent before the first evaluation. */
 	readonly leastLoss?: number;
-	/** Evaluations since then. */
+	/** The number of evaluations since the last progress. */
 	readonly stalled: number;
 }
 
@@ -126,7 +126,7 @@ export function planAllocation(privacy: SharedNoise, rounds: number): PlannedAll
 	return { multipliers, prices };
 }
 
-/** Where an allocation begins: the most noise. */
+/** Returns the initial state, which starts at the noisiest level. */
 export function initialAllocation({ prices }: NoiseAllocation): AllocationState {
 	return { counts: prices.map(() => 0), level: 0, stalled: 0 };
 }
@@ -175,7 +175,10 @@ function measure(
 		: { level: level + 1, leastLoss, stalled: 0 };
 }
 
-/** The wanted level, or the nearest noisier one that leaves enough for all later rounds at the noisiest. */
+/**
+ * Returns the requested level, or the nearest noisier one that leaves enough budget to run all later rounds
+ * at the noisiest level.
+ */
 function affordable(prices: readonly number[], wanted: number, left: number, open: number): number {
 	let level = wanted;
 	while (level > 0 && prices[level]! + (open - 1) * prices[0]! > left) level -= 1;

@@ -25,8 +25,8 @@ export function boundedWeightOf({ robustness }: Pick<ResolvedJobSpec, "robustnes
 
 /**
  * @param share s, in [0, 1]
- * @param bound b, of the round
- * @returns the weighted update and behind it the weight, at most `bound` long
+ * @param bound b, the round's norm bound
+ * @returns the weighted update followed by the weight, with a norm of at most `bound`
  */
 export function weightedWithin(update: Values, share: number, bound: number): Values {
 	const vector = withLast(scaled(update, share), share * bound * WEIGHT_PART);

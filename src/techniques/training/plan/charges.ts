@@ -164,7 +164,7 @@ export function totalCharges(spec: ResolvedJobSpec, plan: TrainingPlan): Omit<Ro
 	];
 }
 
-/** Equal events of many rounds, counted. */
+/** Counts identical events across rounds. */
 class EventCounts {
 	readonly #counts = new Map<string, { readonly event: PrivacyEvent; count: number }>();
 

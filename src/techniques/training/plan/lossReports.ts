@@ -36,7 +36,7 @@ export const SHARED_EVALUATION = Math.SQRT2;
 const UNIT = 256;
 /** The L2 sensitivity. Rounding adds at most 1 to that of the sum. */
 const SENSITIVITY = Math.sqrt((UNIT + 1) ** 2 + UNIT ** 2);
-/** Integers that are noised. */
+/** The number of noised integers in a report. */
 export const REPORTED_INTEGERS = 2;
 /** Bytes of a report. */
 export const REPORT_BYTES = 1;

@@ -4,14 +4,17 @@ import { ROTATION_ERROR } from "../../../learning/compression/rotation.ts";
 import type { JobSpec } from "../job/jobSchema.ts";
 import { recordRate } from "../job/privacyChoice.ts";
 
-/** float32: half a unit in the last place, times the rows of one chunk, bounds the relative error of a chunk's sum. */
+/**
+ * Bounds the relative error of a chunk's float32 sum: half a unit in the last place, times the rows in a
+ * chunk.
+ */
 const SUMMATION_ERROR = 2 * 512 * 2 ** -24;
 
 /**
- * L2 bound on what one record adds to a sum of float32 gradients clipped to `norm`: its presence can
- * also move the rounding of all others in the batch.
- * @param expectedBatch public number of records in the batch on average
- * @param rotated the sums with the record and without it are rotated, each with a rounding error of its own
+ * Returns an L2 bound on one record's effect on a sum of float32 gradients clipped to `norm`. It includes the
+ * record's effect on the rounding of all others in the batch.
+ * @param expectedBatch the public expected batch size
+ * @param rotated whether the sums with and without the record are rotated, each with its own rounding error
  */
 export function reachOfRecord(norm: number, expectedBatch: number, rotated = false): number {
 	const error = SUMMATION_ERROR + (rotated ? 4 * ROTATION_ERROR : 0);

@@ -60,7 +60,7 @@ export interface SharedRounds {
 	readonly circuits: readonly string[];
 	/** The bytes that one participant sends per round. */
 	readonly bytesSent: number;
-	/** Memory that the vectors of a computation take. */
+	/** The memory used by a computation's vectors, in bytes. */
 	readonly vectorBytes: number;
 }
 

@@ -24,7 +24,7 @@ interface VectorLayout {
 	readonly update: number;
 	/** The first coordinate of the three evaluation metrics. */
 	readonly metrics: number;
-	/** First of the coordinates of the weights. */
+	/** The index of the first weight coordinate. */
 	readonly weight: number;
 }
 
@@ -42,7 +42,7 @@ export interface RoundNoise {
 	 * shares.
 	 */
 	readonly parameterSigma: number;
-	/** The same on the evaluation's coordinates. */
+	/** The corresponding standard deviation for the evaluation's coordinates. */
 	readonly metricSigma: number;
 	/**
 	 * The real value of one test record (one organization, with `unit: client`) in each evaluation coordinate.
@@ -68,7 +68,7 @@ export interface TrainingPlan {
 	readonly publicValues?: number | undefined;
 	/** With `secret_sharing`, the computations of a round. */
 	readonly onShares?: SharedRounds | undefined;
-	/** Coordinates of the aggregated vector. */
+	/** The length of the aggregated vector. */
 	readonly length: number;
 	readonly figures: MetricPlan;
 	/** Undefined without compression. */
@@ -81,7 +81,7 @@ export interface TrainingPlan {
 	readonly noise: readonly RoundNoise[];
 	/** The noise multiplier of the first round. */
 	readonly noiseMultiplier: number;
-	/** Each example's loss counts at most this in the evaluation. */
+	/** The cap on each example's loss in the evaluation. */
 	readonly lossBound: number;
 	/**
 	 * With adaptive clipping, each example adds or subtracts half of this in the count's coordinate, and the

@@ -25,7 +25,8 @@ export function updateLayoutOf(spec: JobSpec, shared: number): UpdateLayout {
 	const { privacy, training, personalization } = spec;
 	const clusters = clustersOf(personalization);
 	const scaffold = training.algorithm === "scaffold";
-	// With equal weights the steps would have to be noised and charged; a public step size does as well.
+	// With equal weights, the step counts would have to be noised and charged. A public step size works just as
+	// well.
 	const steps = training.algorithm === "fednova" && privacy.mechanism === "none";
 	return {
 		shared,

@@ -13,7 +13,10 @@ import type { TrainingPlan } from "../plan/trainingPlan.ts";
 
 const DEFAULT_STALENESS = 10;
 
-/** The buffer of a job with that many participants; undefined with synchronous rounds. */
+/**
+ * Returns the job's buffer settings for the given number of participants, or undefined for synchronous
+ * rounds.
+ */
 export function bufferOf(
 	training: TrainingChoice,
 	participants: number,

@@ -41,7 +41,7 @@ function bareMetrics(
 	{ metricUnit, metricSigma }: RoundNoise,
 	{ figures: [loss = 0, score = 0, count = 0], survivors }: SummedMetrics,
 ): RoundMetrics {
-	// Noise can make the count of a tiny federation useless: then there is nothing to report.
+	// Noise can make a tiny federation's count meaningless, in which case nothing is reported.
 	if (count < metricUnit) return {};
 	const mean = { loss: Math.max(0, (loss / count) * plan.lossBound) };
 	const ratio = Math.min(1, Math.max(0, score / count));

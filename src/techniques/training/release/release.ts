@@ -111,7 +111,7 @@ function releasedValues(
 	return { estimate: valuesOf(decoded.estimate), decoder: decoded.state };
 }
 
-/** The expected batch, or the number of survivors: never anything that depends on records. */
+/** Returns the expected batch size or the number of survivors. The divisor never depends on records. */
 function publicDivisor({ privacy, training }: ResolvedJobSpec, survivors: number): number {
 	const perRecord = privacy.mechanism === "distributed_gaussian" && privacy.unit === "record";
 	return perRecord ? (training.expectedBatch ?? 1) : survivors;
@@ -221,7 +221,7 @@ function clippingNormAfter(
 ): number | undefined {
 	if (state.clippingNorm === undefined || privacy.mechanism !== "distributed_gaussian") return undefined;
 	const { clippingNorm: initialNorm, targetQuantile = 0.5, clippingRate: rate = 0.2 } = privacy;
-	// Each example adds half a unit up or down, so that the public divisor is all that is needed.
+	// Each example adds or subtracts half a unit, so only the public divisor is needed.
 	const withinShare = valueAt(estimate, plan.layout.update - 1) / plan.withinUnit / divisor + 0.5;
 	return nextClippingNorm({ targetQuantile, rate, initialNorm }, state.clippingNorm, withinShare);
 }

@@ -37,7 +37,7 @@ export interface SharedResult {
 	readonly aggregate: Float64Array;
 }
 
-/** @param opened by all computations of a round */
+/** @param opened the outputs of all computations in the round */
 export function sharedResult(
 	spec: ResolvedJobSpec,
 	{ rule, shape }: SharedRounds,

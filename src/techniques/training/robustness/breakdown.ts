@@ -1,11 +1,11 @@
 /** The breakdown point of each robust rule: how many vectors it needs to tolerate f attackers. */
 import { AlthingError } from "../../../../crypto/error.ts";
 
-/** Least number of vectors for f attackers, with its source. */
+/** The minimum number of vectors that each rule needs to tolerate f attackers, with its source. */
 const MIN_VECTORS = {
 	/** Yin et al. 2018: an honest majority in every coordinate. */
 	coordinate_median: (f: number) => 2 * f + 1,
-	/** Yin et al. 2018: f are cut at each end, and something is left. */
+	/** Yin et al. 2018: at least one value must remain after trimming f from each end. */
 	trimmed_mean: (f: number) => 2 * f + 1,
 	/** Blanchard et al. 2017: n > 2 f + 2. */
 	krum: (f: number) => 2 * f + 3,
@@ -17,7 +17,7 @@ const MIN_VECTORS = {
 	/** Karimireddy et al. 2021: the default radius is a median, which needs an honest majority. */
 	centered_clipping: (f: number) => 2 * f + 1,
 	norm_clipping: (f: number) => 2 * f + 1,
-	/** Shejwalkar, Houmansadr 2021: two passes that drop 3 f / 4 each, and a majority is left. */
+	/** Shejwalkar, Houmansadr 2021: a majority must remain after two passes that each drop 3 f / 4. */
 	spectral: (f: number) => 3 * f + 2,
 	/** Cao et al. 2021: the root dataset scores each vector separately. */
 	trust_score: () => 1,
@@ -27,12 +27,15 @@ const MIN_VECTORS = {
 
 export type BoundedRule = keyof typeof MIN_VECTORS;
 
-/** Fewest vectors that `rule` may be applied to when `attackers` of them are wrong. */
+/** Returns the minimum number of vectors that `rule` needs when `attackers` of them are Byzantine. */
 export function minVectors(rule: BoundedRule, attackers: number): number {
 	return MIN_VECTORS[rule](attackers);
 }
 
-/** @throws AlthingError `robustness.too_many_attackers`, or `robustness.bad_argument` for attackers that are no count */
+/**
+ * @throws AlthingError `robustness.too_many_attackers`, or `robustness.bad_argument` if `attackers` is not a
+ *   non-negative integer
+ */
 export function requireBreakdown(rule: BoundedRule, vectors: number, attackers: number): void {
 	if (!Number.isSafeInteger(attackers) || attackers < 0) {
 		throw new AlthingError(

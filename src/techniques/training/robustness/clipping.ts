@@ -6,7 +6,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { medianOf, requireVectors, squaredDistance, type Vectors } from "./vectors.ts";
 
-/** Passes of centred clipping; one does when the reference is the last round's. */
+/** The number of centered clipping passes. One is enough when the reference comes from the last round. */
 const CENTRED_PASSES = 3;
 
 /**
@@ -22,10 +22,11 @@ export function normClippedMean(vectors: Vectors, attackers: number, radius?: nu
 }
 
 /**
- * v <- v + mean of (x_i - v) scaled down to the radius, three times from a public reference: one pass
- * moves no farther than the radius from it, and f of n vectors bend it by at most 2 f radius / n.
- * @param reference where to start: what the last round certified, or zeros
- * @param radius > 0; by default the median distance to the point a pass starts from
+ * Centered clipping. Starting from a public reference, it repeats v <- v + mean(clip(x_i - v, radius)) three
+ * times. One pass moves v by at most the radius, and f of n vectors shift its result by at most 2 f radius /
+ * n.
+ * @param reference the starting point: the last round's certified aggregate, or zeros
+ * @param radius > 0; by default, the median distance to each pass's starting point
  * @throws AlthingError `robustness.too_many_attackers`, `robustness.bad_vectors`, `robustness.bad_argument`
  */
 export function centeredClipping(

@@ -3,7 +3,8 @@ import { requireBreakdown } from "./breakdown.ts";
 import { requireVectors, type Vectors } from "./vectors.ts";
 
 /**
- * The median of every coordinate: within the honest values' range when fewer than half are wrong.
+ * Returns the coordinate-wise median. It stays within the range of the honest values if fewer than half of
+ * the vectors are Byzantine.
  * @throws AlthingError `robustness.too_many_attackers`, `robustness.bad_vectors`
  */
 export function coordinateMedian(vectors: Vectors, attackers: number): Float64Array {
@@ -37,7 +38,8 @@ export function meanAroundMedian(vectors: Vectors, kept: number): Float64Array {
 	const middle = vectors.length >> 1;
 	return byCoordinate(vectors, (sorted) => {
 		const median = vectors.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
-		// The nearest values are neighbours in order: the window moves up while its lower end is farther.
+		// The nearest values are adjacent in sorted order, so slide the window up while its lower end is farther
+		// away.
 		let first = 0;
 		while (first + kept < sorted.length && median - sorted[first]! > sorted[first + kept]! - median) first++;
 		let sum = 0;

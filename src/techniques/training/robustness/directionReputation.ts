@@ -16,15 +16,15 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { ascending, dot, medianOf, norm } from "./vectors.ts";
 
-/** Weight of the past: an average over about ten rounds. */
+/** The decay of a moving average over about ten rounds. */
 const DECAY = 0.9;
 /** A score is an outlier beyond this many median absolute deviations from the median. */
 const DEVIATIONS = 4;
 /** After this many rounds, the initial score has a weight of only 0.9^20. */
 const SETTLED_AFTER_ROUNDS = 20;
-/** Weight of the past in a standing: an average over about fifty rounds. */
+/** The decay of a participant's standing, a moving average over about fifty rounds. */
 const STANDING_DECAY = 0.98;
-/** No round counts for more deviations than that. */
+/** The cap on one round's contribution, in deviations. */
 const MAX_DEVIATIONS = 10;
 /** A standing is an outlier above this multiple of the median standing. */
 const STANDINGS = 3;
@@ -36,8 +36,9 @@ export type Reputations = Float64Array;
 export type Standings = Float64Array;
 
 /**
- * How far an update agrees with the last certified aggregate m: <x, m> / (|m| bound), 0 without an m yet.
- * @param update of an L2 norm of at most `bound`, > 0
+ * Returns an update's alignment with the last certified aggregate m: <x, m> / (|m| bound), or 0 if there is
+ * no m yet.
+ * @param update has an L2 norm of at most `bound`, which is positive
  */
 export function alignment(update: Float64Array, aggregate: Float64Array, bound: number): number {
 	const length = norm(aggregate);

@@ -6,19 +6,19 @@ import { requireBreakdown } from "./breakdown.ts";
 import { type PairMatrix, squaredDistances } from "./gram.ts";
 import { addScaled, medianOf, requireVectors, type Vectors } from "./vectors.ts";
 
-/** Steps at most; a few do for the accuracy that training needs. */
+/** The maximum number of iterations. A few are enough for the accuracy that training needs. */
 const MAXIMUM_STEPS = 100;
-/** A step shorter than this share of the median distance is the last. */
+/** Iteration stops after a step shorter than this fraction of the median distance. */
 const TOLERANCE = 1e-7;
-/** Distances count at least this share of the median one, so that no weight grows without bound. */
+/** Distances are floored at this fraction of the median distance, which keeps the weights bounded. */
 const SMOOTHING = 1e-6;
 
 /**
- * Smoothed Weiszfeld iteration from the mean. Within 2 (n - f) / (n - 2 f) times the largest honest
- * distance from any point, whatever the attackers send.
- *
- * The vectors' distances to a weighted mean of them follow from those to each other, so that the steps
- * work on n weights: the vectors themselves are read for the n^2 / 2 pairs, and once for the result.
+ * Computes the geometric median by smoothed Weiszfeld iteration, starting from the mean. Whatever the
+ * attackers send, its distance from any point is at most 2 (n - f) / (n - 2 f) times the largest distance of
+ * an honest vector from that point.
+ * Distances to a weighted mean follow from the pairwise distances, so the iteration works on n weights. The
+ * vectors are read only for the n^2 / 2 pairs and once for the result.
  * @throws AlthingError `robustness.too_many_attackers`, `robustness.bad_vectors`
  */
 export function geometricMedian(vectors: Vectors, attackers: number): Float64Array {
@@ -32,7 +32,7 @@ export function geometricMedian(vectors: Vectors, attackers: number): Float64Arr
 		const next = distances.map((distance) => 1 / Math.max(distance, scale * SMOOTHING));
 		let total = 0;
 		for (const weight of next) total += weight;
-		// A majority of equal vectors: their point is the median.
+		// If a majority of the vectors are equal, that vector is the median.
 		if (!Number.isFinite(total)) return vectors[distances.findIndex((d) => d <= scale)]!.slice();
 		for (let i = 0; i < next.length; i++) next[i]! /= total;
 		const moved = Math.sqrt(

@@ -26,7 +26,10 @@ export function submatrix({ size, values }: PairMatrix, indices: readonly number
 	return { size: indices.length, values: chosen };
 }
 
-/** @throws AlthingError `robustness.bad_vectors` when the values are no finite symmetric matrix of that size */
+/**
+ * @throws AlthingError `robustness.bad_vectors` unless the values form a finite symmetric matrix of the given
+ *   size
+ */
 export function requirePairMatrix({ size, values }: PairMatrix): void {
 	let sound = values.length === size * size && size > 0;
 	for (let i = 0; sound && i < size; i++)

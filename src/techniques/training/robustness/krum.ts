@@ -18,8 +18,9 @@ function krumScores({ size, values }: PairMatrix, attackers: number): Float64Arr
 }
 
 /**
- * The `count` vectors of the least scores, as sorted indices: 1 is Krum, n - f multi-Krum.
- * @param distances squared, of all pairs
+ * Returns the sorted indices of the `count` vectors with the lowest scores. A count of 1 gives Krum, and n -
+ * f gives multi-Krum.
+ * @param distances the squared pairwise distances
  * @throws AlthingError `robustness.too_many_attackers`
  */
 export function selectByKrum(distances: PairMatrix, attackers: number, count: number): number[] {
@@ -30,8 +31,8 @@ export function selectByKrum(distances: PairMatrix, attackers: number, count: nu
 }
 
 /**
- * Krum chooses n - 2 f vectors one after another, each among those that are left; then, coordinate by
- * coordinate, the mean of the n - 4 f values nearest to their median.
+ * Bulyan selects n - 2 f vectors by applying Krum repeatedly to the remaining ones. For each coordinate, it
+ * then averages the n - 4 f values nearest to their median.
  * @throws AlthingError `robustness.too_many_attackers`, `robustness.bad_vectors`
  */
 export function bulyan(
@@ -53,7 +54,7 @@ export function bulyan(
 	return { aggregate: meanAroundMedian(chosen, count - 2 * attackers), selected };
 }
 
-/** Krum for `count` 1, multi-Krum for n - f: the mean of the selected. */
+/** Returns the mean of the selected vectors. A `count` of 1 gives Krum, and n - f gives multi-Krum. */
 export function krum(
 	vectors: Vectors,
 	attackers: number,

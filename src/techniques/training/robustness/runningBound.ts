@@ -10,9 +10,9 @@
 import { ascending } from "./vectors.ts";
 
 const QUANTILE = 0.4;
-/** The bound is this much above the quantile. */
+/** The ratio of the bound to the quantile. */
 const ROOM = 1.25;
-/** From round to round the bound changes by this factor at most. */
+/** The maximum factor by which the bound changes between rounds. */
 const MAX_CHANGE = 1.5;
 /** The bound stays above this fraction of the maximum, which the grid is designed for. */
 const MIN_PART = 2 ** -10;

@@ -6,9 +6,9 @@ import { requireBreakdown } from "./breakdown.ts";
 import { type PairMatrix, requirePairMatrix, submatrix } from "./gram.ts";
 import { ascending } from "./vectors.ts";
 
-/** Passes, each of which drops {@link droppedEachPass}. */
+/** The number of passes. Each drops {@link droppedEachPass} vectors. */
 const PASSES = 2;
-/** The centred matrix to the power 2^SQUARINGS leaves its leading eigenspace alone. */
+/** Raising the centered matrix to the power 2^SQUARINGS isolates its leading eigenspace. */
 const SQUARINGS = 10;
 
 /** Vectors that one of the two passes leaves out: 3 f / 4, rounded up. */
@@ -17,9 +17,10 @@ export function droppedEachPass(attackers: number): number {
 }
 
 /**
- * Twice: centre, find the leading principal direction, drop the 3 f / 4 largest squared projections.
- * @param gram inner products of the vectors
- * @returns sorted indices of those that stay
+ * Runs two passes. Each centers the vectors, finds the leading principal direction and drops the 3 f / 4
+ * vectors with the largest squared projections.
+ * @param gram the vectors' inner products
+ * @returns the sorted indices of the remaining vectors
  * @throws AlthingError `robustness.too_many_attackers`, `robustness.bad_vectors`
  */
 export function selectBySpectrum(gram: PairMatrix, attackers: number): number[] {
@@ -43,7 +44,8 @@ export function leadingProjections(gram: PairMatrix): Float64Array {
 	const { size } = gram;
 	let power = scaled(centred(gram), size);
 	for (let i = 0; i < SQUARINGS; i++) power = scaled(squared(power, size), size);
-	// Every column of the power is the leading eigenvector times its own entry: the largest one is read.
+	// Every column of the power is the leading eigenvector times one of its entries, so read the largest
+	// column.
 	let column = 0;
 	for (let i = 1; i < size; i++) if (power[i * size + i]! > power[column * size + column]!) column = i;
 	return Float64Array.from({ length: size }, (_, i) => power[i * size + column]! * power[i * size + column]!);
@@ -69,7 +71,10 @@ export function centred({ size, values }: PairMatrix): Float64Array {
 	return result;
 }
 
-/** Divided by the trace, so that powers neither vanish nor overflow; a matrix of zeros stays one. */
+/**
+ * Divides a matrix by its trace, so that its powers neither underflow nor overflow. A zero matrix is
+ * unchanged.
+ */
 function scaled(matrix: Float64Array, size: number): Float64Array {
 	let trace = 0;
 	for (let i = 0; i < size; i++) trace += matrix[i * size + i]!;

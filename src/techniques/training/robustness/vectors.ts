@@ -10,7 +10,7 @@ export type Vectors = readonly Float64Array[];
 
 /**
  * @returns the common length
- * @throws AlthingError `robustness.bad_vectors` for none, unequal lengths or values that are not finite
+ * @throws AlthingError `robustness.bad_vectors` for an empty list, unequal lengths or non-finite values
  */
 export function requireVectors(vectors: Vectors): number {
 	const length = vectors[0]?.length;

@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
 
-/** Tolerance of products that would be whole numbers but for floating point, like 10 * 1.1. */
+/** The tolerance for products such as 10 * 1.1, which are integers apart from floating-point error. */
 const ROUNDING = 1e-9;
 
 /**
@@ -23,7 +23,7 @@ function sizeOf(choice: Sized): number {
 	return Object.values(choice.strata).reduce((sum, size) => sum + size, 0);
 }
 
-/** Participants asked in a round's first attempt. */
+/** Returns the number of participants invited to a round's first attempt. */
 export function invitedOf(choice: Sized): number {
 	return Math.ceil(sizeOf(choice) * (1 + choice.overselection) - ROUNDING);
 }

@@ -7,7 +7,7 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 
 /** The {@link ParticipantRecord.reliability} of a participant that always survived. */
 const FULL_RELIABILITY = 1024;
-/** Its weight on the past: an eighth of it is replaced each time. */
+/** Sets the decay of the reliability average: each update replaces one eighth of it. */
 const RELIABILITY_SHIFT = 3;
 
 const rounds = z.int().min(0).max(1_000_000);
@@ -17,11 +17,13 @@ export const participantRecordSchema = z.strictObject({
 	invited: rounds,
 	/** The number of those rounds whose sum included it. */
 	survived: rounds,
-	/** The last round whose sum it is in; -1 before any. */
+	/** The last round whose sum included this participant, or -1 if there is none. */
 	lastSurvived: z.int().min(-1).max(1_000_000),
 	/** Its last reported mean loss, scaled to 0 to 254; absent if it has reported none. */
 	loss: z.int().min(0).max(254).optional(),
-	/** Exponential mean of surviving when asked, in 1/1024. */
+	/**
+	 * The exponential moving average of how often the participant survives when invited, in units of 1/1024.
+	 */
 	reliability: z.int().min(0).max(FULL_RELIABILITY),
 });
 
@@ -51,7 +53,7 @@ export function historyWithJoined(history: SelectionHistory, participants: numbe
 	return [...history, ...emptyHistory(participants - history.length)];
 }
 
-/** The history after a released round; a void one changes nothing. */
+/** Returns the history after a released round. A void round leaves it unchanged. */
 export function historyAfter(
 	history: SelectionHistory,
 	members: readonly PeerId[],
@@ -59,7 +61,7 @@ export function historyAfter(
 		readonly number: number;
 		readonly invited: readonly PeerId[];
 		readonly survivors: readonly PeerId[];
-		/** Losses that the survivors reported, where they do. */
+		/** The losses that the survivors reported, if the job uses them. */
 		readonly losses?: ReadonlyMap<PeerId, number> | undefined;
 	},
 ): SelectionHistory {

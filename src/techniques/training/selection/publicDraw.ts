@@ -38,7 +38,10 @@ export function drawn(draw: PublicDraw, peer: PeerId, probability: number): bool
 	return wordAt(ticketOf(draw, peer), 0) < Math.floor(probability * WORDS);
 }
 
-/** Integers uniform in [0, below), one after the other, by rejection. @returns the next one for a bound of 1 to 2^47 */
+/**
+ * Draws a sequence of uniform integers in [0, below) by rejection sampling.
+ * @returns a function that gives the next integer, for a bound from 1 to 2^47
+ */
 export function uniformIntegers({ jobId, round, beacon }: PublicDraw): (below: number) => number {
 	let block: Uint8Array = new Uint8Array();
 	let at = 0;

@@ -40,7 +40,7 @@ export function cellShares({ column, cells, cellOf }: Axis, bins: readonly Colum
 	return sums;
 }
 
-/** The places of the `count` largest values, ascending. */
+/** Returns the indices of the `count` largest values, in ascending order. */
 export function largest(values: readonly number[], count: number): number[] {
 	return [...values.keys()]
 		.sort((a, b) => values[b]! - values[a]!)

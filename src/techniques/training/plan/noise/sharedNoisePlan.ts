@@ -260,7 +260,7 @@ function clientLevels(
 		const evaluations = rounds.filter((round) => round % evaluateEveryRounds === 0).length;
 		cost += (rounds.length + evaluations / CLIENT_EVALUATION_RATIO ** 2) / (weight * weight);
 	}
-	// The last factor covers floating-point rounding, upwards.
+	// The last factor rounds up to cover floating-point error.
 	const first = whole * Math.sqrt(cost) * (1 + 2 ** -40);
 	return schedule.map(({ weight }) => ({
 		noiseMultiplier: first * weight,

@@ -27,7 +27,7 @@ export const REACH = 15;
 /** Sums of votes are at most REACH below their threshold, and less than that above it. */
 export const MAX_VOTERS = 2 * REACH - 1;
 
-/** Bits of a code that one computation finds. */
+/** The number of bits of a code that one computation determines. */
 const DIGIT_BITS = 2;
 const THRESHOLDS = 2 ** DIGIT_BITS - 1;
 const DIGITS = CODE_BITS / DIGIT_BITS;

@@ -68,7 +68,7 @@ function longestOf(shape: SharedShape): number {
 	return unitsOf(shape) + Math.ceil(Math.sqrt(shape.length)) + 1;
 }
 
-/** @property factor that the groups' means are multiplied by, so that they are whole numbers */
+/** @property factor scales the groups' means to integers */
 function groupsOf({ sites, attackers }: SharedShape): { readonly count: number; readonly factor: number } {
 	if (sites <= MAX_APART) return { count: sites, factor: 1 };
 	const count = Math.max(MIN_GROUPS, 2 * attackers + 3);
@@ -86,7 +86,7 @@ function grouped(circuit: CircuitBuilder, inputs: readonly Vector[], shape: Shar
 	return { vectors, factor };
 }
 
-/** Every party's vector, released once it is known to be short. */
+/** Returns every party's vector, released only after it passes the norm check. */
 function validatedInputs(circuit: CircuitBuilder, shape: SharedShape): Vector[] {
 	const largest = BigInt(longestOf(shape));
 	const inputs = Array.from({ length: shape.sites }, (_, party) => {

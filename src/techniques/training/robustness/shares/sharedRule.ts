@@ -10,9 +10,9 @@ export interface SharedShape {
 	readonly sites: number;
 	/** The number of participants that compute; they come first. */
 	readonly parties: number;
-	/** f: how many vectors may be wrong. */
+	/** f, the number of vectors that may be Byzantine. */
 	readonly attackers: number;
-	/** Coordinates of a vector. */
+	/** The number of coordinates in a vector. */
 	readonly length: number;
 	/** The number of metrics that are summed with the aggregate. */
 	readonly figures: number;
@@ -23,7 +23,10 @@ export type Opened = Readonly<Record<string, readonly bigint[]>>;
 /** A participant's integer inputs, by name. */
 export type LocalVectors = Readonly<Record<string, Float64Array>>;
 
-/** Plain functions of their arguments: every party works out the same circuits and the same aggregate. */
+/**
+ * A robust aggregation rule under MPC. Its functions are pure, so every party derives the same circuits and
+ * the same aggregate.
+ */
 export interface SharedRule {
 	/** Returns a round's circuits in order. */
 	circuits(shape: SharedShape): readonly Circuit[];
@@ -33,6 +36,9 @@ export interface SharedRule {
 	 * @param opened the outputs of the round's earlier computations
 	 */
 	inputs(shape: SharedShape, vector: Float64Array, opened: readonly Opened[]): LocalVectors;
-	/** The aggregate, in the same unit. @param opened by all of the round */
+	/**
+	 * Returns the aggregate, in the same unit.
+	 * @param opened the outputs of all computations in the round
+	 */
 	aggregate(shape: SharedShape, opened: readonly Opened[]): Float64Array;
 }

@@ -10,17 +10,18 @@ const ZERO = 2 ** (CODE_BITS - 1);
 const MANTISSAS = 8;
 const LARGEST = magnitudeOf(ZERO - 1);
 
-/** @returns from 1 to 255; that of the nearest number */
+/** @returns the code of the nearest representable number, from 1 to 255 */
 export function encodeSmallFloat(value: number): number {
 	const units = Math.min(1, Math.abs(value)) * LARGEST;
 	if (!(units >= 0.5)) return ZERO;
-	// Numbers of one exponent are a power of two apart; the two least exponents have whole numbers in common.
+	// Numbers with the same exponent are spaced by a power of two. The two smallest exponents both have a
+	// spacing of 1.
 	const exponent = Math.max(0, Math.floor(Math.log2(units)) - 3);
 	const code = MANTISSAS * exponent + Math.round(units / 2 ** exponent);
 	return value < 0 ? ZERO - code : ZERO + code;
 }
 
-/** Exact, and the same everywhere. */
+/** Decodes a value exactly, with the same result on every platform. */
 export function decodeSmallFloat(code: number): number {
 	const magnitude = magnitudeOf(Math.abs(code - ZERO)) / LARGEST;
 	return code < ZERO ? -magnitude : magnitude;
