@@ -6,7 +6,7 @@ import type { Specification } from "../jobs/specification.ts";
 import { keysQueriedOf } from "./keysQueried.ts";
 import { disclosureOf } from "./techniques.ts";
 
-/** For whom a statement is worded. */
+/** The reader that a disclosure statement is worded for. */
 export interface Reader {
 	/** Peer id of the reader's organization. Without it, the statement has no `keysQueried`. */
 	readonly self?: string;

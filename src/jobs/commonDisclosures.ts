@@ -59,7 +59,7 @@ export function aggregated(id: string, what: string, privacy: StatedPrivacy): Di
 
 /** A party to a PSI cannot distinguish a crash from a deliberate restart with other keys. */
 export const NO_RESTART = `no restart: a party that restarts is answered again, up to ${MAX_EXCHANGES} times in all, and each answer counts in the key quota`;
-/** The gain of a party that deviates from multi-party PSI. */
+/** Describes what a party gains by deviating from multi-party PSI. */
 export const NO_MODIFIED_TABLE =
 	"no modified node: it can make the intersection wrong, and test a quarter more keys than the key quota counts, plus 128";
 

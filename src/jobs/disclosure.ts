@@ -41,7 +41,10 @@ export interface DisclosedItem {
 }
 
 export interface Disclosure {
-	/** A label that refuses nothing. Experimental: our own protocol without an outside review, or a known weakness. */
+	/**
+	 * A label only: it never blocks a job. `experimental` means our own protocol without an outside review, or
+	 * a known weakness.
+	 */
 	readonly status: "stable" | "experimental";
 	/** Why the status is experimental. */
 	readonly statusReason?: string;

@@ -32,7 +32,7 @@ function roundedTo(value: number, decimals: number, direction: -1 | 0 | 1 = 0): 
 	return direction * (value - outward) > 0 ? value : outward + 0;
 }
 
-/** A result without noise, rid of floating-point residue: 14.12729174, 1700000299.512. */
+/** Rounds a result without noise to remove floating-point residue: 14.12729174, 1700000299.512. */
 export function roundedExact(value: number): number {
 	const wanted = Math.max(EXACT.decimals, decimalsFor(value, EXACT.digits));
 	return roundedTo(value, Math.min(wanted, decimalsFor(value, DOUBLE_DIGITS)));

@@ -43,7 +43,7 @@ export interface NoisedMetrics extends TestMetrics {
 
 /**
  * @returns undefined before the round
- * @throws AlthingError `query.bad_state` for a state of something else
+ * @throws AlthingError `query.bad_state` if the state is not that of an evaluation
  */
 export function metricsIn(
 	state: Uint8Array,

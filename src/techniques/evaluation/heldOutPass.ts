@@ -23,7 +23,10 @@ export interface HeldOutRecords {
 }
 
 const BLOCK_ROWS = 256;
-/** Outputs that are kept to be sorted: 64 MiB. With more, the AUC is that of a fine histogram. */
+/**
+ * The maximum number of outputs kept for sorting (64 MiB). Above it, the AUC is computed from a fine
+ * histogram.
+ */
 const MAX_SORTED = 2 ** 23;
 const FINE_SCORE_BINS = 2048;
 
@@ -105,7 +108,8 @@ async function* predicted(
 			const labels = classes === 0 ? given.map((label) => clamp(label, bounds)) : given;
 			const said: Predictions[] = [];
 			for (const predictor of predictors) {
-				// Always a whole block: a graph for fewer rows may round differently, and one record would move the others.
+				// Always predict a whole block. A graph for fewer rows may round differently, so one record could
+				// affect the others.
 				const outputs = await predictor.outputs(block);
 				said.push({ classes, labels, outputs: outputs.subarray(0, block.rows * widthOf({ classes })) });
 			}

@@ -14,7 +14,7 @@ export type PortableModel =
 	| { readonly spec: ResolvedTreeJob; readonly state: Uint8Array };
 
 export interface Predictor {
-	/** @returns outputs as `Predictions` has them, values in the label's unit */
+	/** @returns outputs laid out as in `Predictions`, with values in the label's unit */
 	outputs(records: { readonly codes: Float64Array; readonly features: Float32Array }): Promise<Float64Array>;
 	dispose(): Promise<void>;
 }

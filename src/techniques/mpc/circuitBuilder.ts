@@ -124,7 +124,7 @@ export class CircuitBuilder {
 		);
 	}
 
-	/** Sums of neighbouring elements; of all of them by default. */
+	/** Sums groups of adjacent elements, or all elements by default. */
 	sums(from: Vector, group = from.length): Vector {
 		if (group < 1 || from.length % group !== 0)
 			throw malformed(`groups of ${group} in a vector of ${from.length}`);
@@ -194,7 +194,7 @@ export class CircuitBuilder {
 		return this.#add({ op: "random" }, length, false);
 	}
 
-	/** Public, and fixed after the inputs. */
+	/** Returns public random coins, which are drawn after the inputs are fixed. */
 	coins(length: number): Vector {
 		return this.#add({ op: "coins" }, length, true);
 	}

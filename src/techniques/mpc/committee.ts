@@ -10,9 +10,9 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 const MIN_SIZE = 7;
 
 /**
- * The number of parties of a committee: 2 f + 1, at least 7, and at most all participants.
- * @param corruption f, the corrupt participants that the charter assumes
- * @throws AlthingError `job.too_many_corrupt` where not even all participants have an honest majority
+ * Returns the committee size: 2 f + 1, but at least 7 and at most the number of participants.
+ * @param corruption f, the number of corrupt participants that the charter assumes
+ * @throws AlthingError `job.too_many_corrupt` if even the full set of participants lacks an honest majority
  */
 export function committeeSize(participants: number, corruption: number): number {
 	if (2 * corruption < participants) return Math.min(participants, Math.max(MIN_SIZE, 2 * corruption + 1));

@@ -62,7 +62,10 @@ async function onShares(circuits: readonly Circuit[], threshold: number): Promis
 	return rehearse(hosts, circuits.length);
 }
 
-/** Elements that are prepared or opened, and rounds of both. An input bit takes half the bytes of an element. */
+/**
+ * Counts the elements that are prepared or opened, and the rounds for both. An input bit uses half the bytes
+ * of an element.
+ */
 function workOf(circuit: Circuit): { readonly elements: number; readonly rounds: number } {
 	const { preparations, layers } = scheduleOf(circuit);
 	const opening = layers.filter(({ opened }) => opened.length > 0);

@@ -17,11 +17,11 @@ import { operandsOf } from "./execution/schedule.ts";
 
 /** The dependencies of a register. */
 interface Sources {
-	/** The one party whose inputs it depends on. */
+	/** The party whose inputs the value depends on, if there is exactly one. */
 	readonly owner: number | "nobody" | "several";
-	/** It depends on an input that has passed no range or length check. */
+	/** Whether the value depends on an input that has passed no range or length check. */
 	readonly isUnvalidated: boolean;
-	/** It depends on secret randomness. */
+	/** Whether the value depends on secret randomness. */
 	readonly isRandom: boolean;
 }
 

@@ -146,8 +146,9 @@ function elementsOf({ lengths }: Circuit): number {
 }
 
 /**
- * The memory of input bits, in elements of vectors. A bit takes half an element, and three while it is checked. Where its
- * mask is dealt, it takes ten field elements on their way: two each as dealt, sent, received, decoded and extracted.
+ * Returns the memory used by input bits, in vector elements. A bit uses half an element, and three while it
+ * is checked. If its mask is dealt, it uses ten field elements in transit: two each when dealt, sent,
+ * received, decoded and extracted.
  */
 function inputCheckElements(circuit: Circuit): number {
 	const bits = checkedBits(circuit);

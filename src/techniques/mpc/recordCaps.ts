@@ -23,7 +23,7 @@ export interface RecordCap {
 
 /** The most rows that one organization can share for a training. */
 export const MAX_SHARED_ROWS = 100_000;
-/** The most values that one organization can bring to a garbled median. */
+/** The maximum number of values that one organization can contribute to a garbled median. */
 export const MAX_MEDIAN_VALUES = 2 ** 16;
 /** Stands in for the participants' sizes where a program that shares rows is planned without any. */
 const ASSUMED_ROWS = 1000;

@@ -20,7 +20,10 @@ export interface StageParties {
 	readonly contributors: number;
 	/** Whether the job is differentially private. */
 	readonly isPrivate: boolean;
-	/** With `isPrivate`: the circuit only adds, as for noise, but none is drawn. Exact encrypted sums are written so. */
+	/**
+	 * With `isPrivate`, the circuit only adds, as it does with noise, but no noise is drawn. Exact encrypted
+	 * sums use this form.
+	 */
 	readonly isExact?: boolean;
 	/** The number of joined records, if the data is vertically partitioned. */
 	readonly joinedRecords?: number | undefined;

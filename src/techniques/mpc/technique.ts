@@ -122,7 +122,8 @@ function jobPlan(spec: ResolvedMpcJob, who: Participation, plan: MpcPlan): JobPl
 	return {
 		rounds: stages.length,
 		hash: hashFields(
-			// Nodes of plan 1 truncate their inputs to the same circuits, so they must not compute with this one.
+			// Nodes on plan 1 truncate their inputs to fit the same circuits, so they must not compute with this
+			// node.
 			"althing/mpc-plan/2",
 			mpcJobHash(spec),
 			encodeCanonical({

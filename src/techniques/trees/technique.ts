@@ -106,7 +106,8 @@ function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): Sum
 	const { sensitivity, noiseMultiplier, sigmaLocal } = plan.step;
 	const ring = { length: plan.evaluation.length + plan.step.length, modulusBits: MODULUS_BITS };
 	const { stateBytes } = largestModel(table);
-	// Histograms, the sums made of them, and the opened sum in doubles; the state before, decoded, and after.
+	// Count the histograms, the sums derived from them and the opened sum as doubles, plus the old, decoded and
+	// new states.
 	const workBytes = 4 * Float64Array.BYTES_PER_ELEMENT * ring.length + 8 * stateBytes;
 	return {
 		...ring,

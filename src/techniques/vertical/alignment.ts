@@ -5,14 +5,17 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 
-/** Words of a digest that are summed, and their bits: n squares of them fit a ring of 32 bits. */
+/**
+ * The number of digest words that are summed, and the bits in each. The sum of n squared words fits a 32-bit
+ * ring.
+ */
 const WORDS = 21;
 const WORD_BITS = 12;
 
-/** Coordinates of the round that compares digests. */
+/** The vector length of the round that compares digests. */
 export const ALIGNMENT_LENGTH = 2 * WORDS;
 
-/** Most organizations whose squares fit. */
+/** The maximum number of organizations whose squared words fit the ring. */
 export const MAX_FEDERATION = 127;
 
 /** Returns an organization's input to the sum: the words of its digest and their squares. */

@@ -5,7 +5,7 @@
  */
 import { initialParameters, type Model } from "../../learning/model.ts";
 
-/** Inputs, hidden units, outputs: at least two numbers. */
+/** The widths of the input, hidden and output layers. There are at least two. */
 export type Widths = readonly number[];
 
 export interface ForwardPass {
@@ -27,7 +27,10 @@ export function parameterCountOf(widths: Widths): number {
 	return count;
 }
 
-/** Weights after Glorot, biases zero. @param seed 32 bytes */
+/**
+ * Initializes a part with Glorot weights and zero biases.
+ * @param seed 32 bytes
+ */
 export function initialPart(widths: Widths, seed: Uint8Array): Float64Array {
 	const dense = widths.slice(1).map((units) => ({ kind: "dense" as const, units, useBias: true }));
 	const model: Model = { inputs: widths[0]!, layers: dense, task: "multiclass" };
@@ -129,7 +132,7 @@ function clippingFactors(
 			const input = squaredNormOf(activations[layer - 1]!, row, widths[layer - 1]!);
 			squared += (input + 1) * squaredNormOf(errors[layer]!, row, widths[layer]!);
 		}
-		// A hair below the norm: the measured one is rounded.
+		// Clip to slightly below the norm, because the measured norm is rounded.
 		if (Number.isFinite(squared)) factors[row] = Math.min(1, (norm * (1 - 2 ** -40)) / Math.sqrt(squared));
 	}
 	return factors;
@@ -154,7 +157,7 @@ function squaredNormOf(values: Float64Array, row: number, width: number): number
 	return squared;
 }
 
-/** Where each layer's kernel begins; layers count from 1. */
+/** Returns the offset of each layer's kernel. Layers are numbered from 1. */
 function offsetsOf(widths: Widths): readonly number[] {
 	const offsets = [0, 0];
 	for (let layer = 1; layer < widths.length - 1; layer++)

@@ -40,7 +40,7 @@ export function splitModelDisclosure(spec: VerticalJob): Disclosure {
 	const scores = item("held_out_metrics", "the loss and accuracy on held-out records after each epoch");
 	return statementOf(
 		[
-			// The labels are the gravest disclosure, and summaries name the first exact item.
+			// The labels are the most serious disclosure, and summaries name the first exact item.
 			isExact && errors,
 			...alignmentItems(alignmentOf(spec), LABEL_HOLDER),
 			activations,

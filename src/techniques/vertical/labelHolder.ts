@@ -14,14 +14,14 @@ export interface TopPart {
 export interface Errors {
 	/** rows x cut, each row within the norm. */
 	readonly errors: Float64Array;
-	/** Clipped gradient sum of the top's parameters; empty where there are none. */
+	/** The clipped gradient sum for the top model's parameters. It is empty if there are none. */
 	readonly topSum: Float64Array;
 }
 
 /**
- * @param sums released outputs of all own parts, rows x cut
- * @param labels class indices, one a row
- * @param norms of a record's error and of its gradient in the top; Infinity for no bound
+ * @param sums the released sums of all bottom models' outputs, rows x cut
+ * @param labels one class index per row
+ * @param norms bounds on a record's error and on its gradient in the top model; Infinity for no bound
  */
 export function errorsAtCut(
 	top: TopPart,
@@ -49,7 +49,10 @@ export function errorsAtCut(
 	return { errors: inputErrors, topSum: sum };
 }
 
-/** Bounded loss and correct answers over records, as the label holder sees them through the noise at the cut. */
+/**
+ * Returns the sum of bounded losses and the number of correct predictions, computed from the noisy sums at
+ * the cut layer.
+ */
 export function scoreOf(
 	top: TopPart,
 	sums: Float64Array,

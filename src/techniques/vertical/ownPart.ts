@@ -11,7 +11,7 @@ export interface OwnPart {
 	/** The number of batches whose errors have been applied or skipped. */
 	readonly errorsTaken: number;
 	readonly bottom: Float64Array;
-	/** The label holder's part behind the cut. */
+	/** The top model: the label holder's part after the cut layer. */
 	readonly top?: Float64Array;
 	/**
 	 * The label holder's errors for its last step. If the round is repeated, it resends them and does not step

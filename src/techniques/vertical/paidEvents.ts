@@ -1,4 +1,7 @@
-/** Which Gaussian events of a split model's epochs the ledger has paid for, so that a restart charges none twice. */
+/**
+ * Tracks which Gaussian events of a split model's epochs are in the ledger, so that a restart charges none
+ * twice.
+ */
 import type { ChargeView } from "../../privacy/budget/charges.ts";
 import { PARTITIONS } from "../../privacy/budget/records.ts";
 import { errorsBefore, purposeOf, type Schedule } from "./schedule.ts";
@@ -20,7 +23,7 @@ export function paidEvents(
 		for (const { round, partition, event } of charges) {
 			if (partition !== wanted || event.kind !== "selfComposed") continue;
 			const unpaid = eventsOf(schedule, round, holdsLabels).filter((name) => !paid.has(name));
-			// One more is the step for the latest errors, which a participant that was away takes late.
+			// An extra event is the step for the latest errors, which a participant that was offline applies late.
 			const lateEpoch = Math.floor((errorsBefore(schedule, round) - 1) / schedule.trainChunks);
 			for (const name of [...unpaid, `${GRADIENT}/${lateEpoch}`].slice(0, event.count)) paid.add(name);
 		}

@@ -28,7 +28,7 @@ import type { VerticalState } from "./verticalState.ts";
 export interface VerticalContribution {
 	/** The vector modulo 2^32, including this participant's noise share. */
 	readonly vector: Uint32Array;
-	/** For the next round; durable before the vector leaves. */
+	/** The part for the next round. It must be stored durably before the vector is sent. */
 	readonly part: OwnPart;
 	/** The names of the privacy events whose results the vector reveals. */
 	readonly participations: readonly string[];
@@ -37,13 +37,13 @@ export interface VerticalContribution {
 export interface PartyOptions {
 	readonly spec: VerticalJob;
 	readonly plan: VerticalPlan;
-	/** This organization's columns of the common records, in the common order, scaled by public bounds. */
+	/** This organization's columns of the intersection, in the aligned order and scaled by public bounds. */
 	readonly dataset: Dataset;
 	/** The 32-byte digest of that order, equal at all aligned participants. */
 	readonly digest: Uint8Array;
-	/** Whether the labels are here. */
+	/** Whether this organization holds the labels. */
 	readonly holdsLabels: boolean;
-	/** 32 secret bytes for each call: the system's generator. */
+	/** The system's random generator, which supplies 32 secret bytes per call. */
 	readonly random: (length: number) => Uint8Array;
 }
 
@@ -66,7 +66,7 @@ export class VerticalParty {
 	readonly #bottomNoise: StepNoise | undefined;
 	readonly #topNoise: StepNoise | undefined;
 
-	/** @throws AlthingError `vertical.too_large` for an own part of too many parameters */
+	/** @throws AlthingError `vertical.too_large` if this organization's part has too many parameters */
 	constructor(options: PartyOptions) {
 		this.#options = options;
 		const { spec, plan, dataset, holdsLabels } = options;
@@ -93,15 +93,18 @@ export class VerticalParty {
 		if (this.#top !== undefined) this.#topNoise = noise(this.#top);
 	}
 
-	/** Upper bound on the total-variation distance per value of any noise drawn here to its exact law. */
+	/**
+	 * An upper bound on the total variation distance, per value, between any noise drawn here and its exact
+	 * distribution.
+	 */
 	get samplerDistance(): number {
 		const share = this.#share === "none" ? 0 : this.#share.totalVariationDistance;
 		return Math.max(share, this.#bottomNoise?.distance ?? 0, this.#topNoise?.distance ?? 0);
 	}
 
 	/**
-	 * The vector for one round.
-	 * @param part as the last contribution returned it; undefined before the first
+	 * Computes the vector for one round.
+	 * @param part the part that the last contribution returned; undefined before the first
 	 */
 	contribute(round: number, state: VerticalState, part: OwnPart | undefined): VerticalContribution {
 		const { plan } = this.#options;
@@ -145,7 +148,7 @@ export class VerticalParty {
 						holdsLabels ? this.#score(own, state, step.epoch) : undefined,
 					),
 					part: own,
-					// Paid for with the epoch's errors, unless this organization was kept from sending any.
+					// These were charged with the epoch's errors, unless this organization was unable to send any.
 					participations: holdsLabels ? EVENTS_OF_LABELS.map((event) => `${event}/${step.epoch}`) : [],
 				};
 		}

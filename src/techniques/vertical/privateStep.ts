@@ -8,15 +8,15 @@ import { addGaussianOnGrid } from "../../privacy/mechanisms/gaussian.ts";
 import { largestNoiseMultiplier } from "../../privacy/noiseShares.ts";
 import { type GaussianSampler, tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
 
-/** Noise for the gradient sums of one part; keeps its table. */
+/** Adds noise to the gradient sums of one part, and caches the sampler's table. */
 export class StepNoise {
 	readonly #grid: EncodingPlan;
 	readonly #sampler: GaussianSampler;
 
 	/**
-	 * @param length parameters of the part
-	 * @param clippingNorm of one record's gradient
-	 * @param batch most records of a step
+	 * @param length the number of parameters in the part
+	 * @param clippingNorm the bound on one record's gradient
+	 * @param batch the maximum number of records in a step
 	 */
 	constructor(noiseMultiplier: number, length: number, clippingNorm: number, batch: number) {
 		const alone = { minimumSurvivors: 1, knownShares: 0, maximumContributors: 1 };
@@ -36,7 +36,10 @@ export class StepNoise {
 		return this.#sampler.totalVariationDistance;
 	}
 
-	/** Adds noise in place. @param pool names the steps of which a record is in one: a part's steps of an epoch */
+	/**
+	 * Adds noise in place.
+	 * @param pool names a set of steps in which each record appears once: one part's steps in an epoch
+	 */
 	add(sum: Float64Array, pool: string): void {
 		const { sensitivity } = this.#grid;
 		addGaussianOnGrid(sum, this.#grid, { name: "gradient", pool, sensitivity, sampler: this.#sampler });

@@ -10,7 +10,7 @@ import type { VerticalJob } from "./verticalSpec.ts";
 export type RoundPurpose =
 	/** Checks that all participants have the same records in the same order. */
 	| { readonly kind: "align" }
-	/** Own parts' outputs for a batch of training records, or a chunk of held-out ones, are summed. */
+	/** Sums the bottom models' outputs for a batch of training records or a chunk of test records. */
 	| {
 			readonly kind: "forward";
 			readonly epoch: number;
@@ -18,7 +18,7 @@ export type RoundPurpose =
 			/** The zero-based index of the chunk. */
 			readonly chunk: number;
 	  }
-	/** The label holder's errors for the batch come back. `step` counts them over the job. */
+	/** Distributes the label holder's errors for the batch. `step` counts these rounds over the whole job. */
 	| { readonly kind: "backward"; readonly epoch: number; readonly chunk: number; readonly step: number }
 	/** The label holder reports the test loss and accuracy. */
 	| { readonly kind: "score"; readonly epoch: number };
@@ -63,7 +63,7 @@ export function purposeOf(schedule: Schedule, round: number): RoundPurpose {
 		: { kind: "score", epoch };
 }
 
-/** How many batches' errors had come back before a round. */
+/** Returns the number of batches whose errors were returned before a round. */
 export function errorsBefore(schedule: Schedule, round: number): number {
 	const step = purposeOf(schedule, round);
 	switch (step.kind) {
@@ -81,9 +81,11 @@ export function errorsBefore(schedule: Schedule, round: number): number {
 }
 
 /**
- * The common records (places in their order) of a chunk. Held-out records are the last ones. The others are shuffled
- * anew for each epoch by the job's public seed: where there are more than an epoch takes, they take turns.
- * @param common records, at least as many as the schedule is for
+ * Returns a chunk's records as indices into the aligned order. The test records come last. The training
+ * records are reshuffled for each epoch with the job's public seed, so they take turns if there are more than
+ * an epoch uses.
+ * @param common the size of the intersection, at least the number of records that the schedule was planned
+ *   for
  */
 export function recordsOf(
 	{ trainRecords, heldOutRecords, batch }: Schedule,
@@ -100,7 +102,7 @@ export function recordsOf(
 	return order.subarray(chunk * batch, Math.min((chunk + 1) * batch, trainRecords));
 }
 
-/** 0 to count - 1, sorted by 64 bits each of a public key stream. */
+/** Permutes 0 to count - 1 by sorting on 64 bits per index from a public key stream. */
 function publicPermutation(seed: Uint8Array, count: number): Int32Array {
 	const words = new Uint32Array(2 * count);
 	forEachChunk(words.length, seed, (offset, chunk) => words.set(chunk, offset));

@@ -20,15 +20,15 @@ import { cutWidth, type VerticalJob, verticalJobHash } from "./verticalSpec.ts";
 
 export interface VerticalPlan {
 	readonly schedule: Schedule;
-	/** Units through the cut for one record. */
+	/** The width of the cut layer for one record. */
 	readonly cut: number;
 	/** Coordinates of the summed vector: [ batch x cut values | loss, correct, count ]. */
 	readonly length: number;
-	/** Where the score begins. */
+	/** The index at which the score begins. */
 	readonly score: number;
-	/** For values in units of their norm: one record's row has an L2 norm of at most 1. */
+	/** The encoding of values in units of their norm, so that one record's row has an L2 norm of at most 1. */
 	readonly encoding: EncodingPlan;
-	/** z of everything that is released or trained on; 0 without privacy. */
+	/** The noise multiplier z of everything that is released or trained on; 0 without privacy. */
 	readonly noiseMultiplier: number;
 	/** The standard deviation of each participant's noise share, in integer units; 0 without privacy. */
 	readonly sigmaLocal: number;
@@ -37,26 +37,30 @@ export interface VerticalPlan {
 }
 
 export const SCORE = 3;
-/** Each held-out record's loss counts at most this. */
+/** The cap on each test record's loss. */
 export const LOSS_BOUND = 8;
 const MODULUS_BITS = 32;
 /** Bounds the integer units per norm. At this scale, rounding is far below any noise. */
 const MAX_SCALE_EXPONENT = 16;
-/** The sums' integers, without wrapping. */
+/** The largest integer that a sum can hold without wrapping around. */
 export const MAX_INTEGER = 2 ** (MODULUS_BITS - 1) - 1;
-/** Standard deviations of noise kept free beside a score. */
+/** Headroom above a score, in standard deviations of the noise. */
 const NOISE_TAIL = 12;
 
 /**
- * Gaussian events of an epoch: what a record sends through the cut and its gradient in the own part,
- * at every organization; at the label holder the error that comes back and its gradient in the top.
+ * The Gaussian events of an epoch. Every organization has two: a record's activations at the cut layer and
+ * its gradient in the bottom model. The label holder has two more: the returned error and the gradient in the
+ * top model.
  */
 export const GRADIENT = "gradient";
 export const EVENTS_OF_FEATURES = ["activation", GRADIENT] as const;
 export const EVENTS_OF_LABELS = ["error", "topGradient"] as const;
 const MAX_EVENTS = EVENTS_OF_FEATURES.length + EVENTS_OF_LABELS.length;
 
-/** Parameters of an own part, at most: for what is charged to delta beside the events. */
+/**
+ * The maximum number of parameters in one organization's part. It bounds the delta charged in addition to the
+ * events.
+ */
 export const MAX_PART = 2 ** 22;
 
 /**
@@ -148,7 +152,7 @@ function scoreRoom({ heldOutRecords }: Schedule, { scale }: EncodingPlan, sigma:
 /** Returns the hash of everything that participants must agree on besides the global state. */
 export function verticalPlanHash(spec: VerticalJob, plan: VerticalPlan, who: Participation): Uint8Array {
 	const { cut, length, score, noiseMultiplier, sigmaLocal, scoreUnit, schedule } = plan;
-	// Without the probability of a wrap, which comes of an exponential.
+	// Omit the wrap-around probability, which is computed with an exponential.
 	const { wrapProbability: _, ...encoding } = plan.encoding;
 	return hashFields(
 		"althing/vertical-plan/1",

@@ -123,12 +123,14 @@ function refuse(job: string, message: string): never {
 	throw new AlthingError("job.invalid", message, { job });
 }
 
-/** SHA-256 of the canonical encoding: what every organization signs for. */
+/** Returns the SHA-256 hash of the canonical encoding, which every organization signs. */
 export function verticalJobHash(spec: VerticalJob): Uint8Array {
 	return hashFields("althing/vertical-job/1", encodeCanonical(spec as never));
 }
 
-/** Units of what goes through the cut for one record: with logistic regression the logits themselves. */
+/**
+ * Returns the number of values per record at the cut layer. For logistic regression, these are the logits.
+ */
 export function cutWidth({ model, data }: Pick<VerticalJob, "model" | "data">): number {
 	if (model.kind === "split_network") return model.cut;
 	return data.classes.length === 2 ? 1 : data.classes.length;

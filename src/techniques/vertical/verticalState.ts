@@ -6,11 +6,11 @@ import { allFinite } from "../../learning/finite.ts";
 import { float64FromBytes, float64ToBytes } from "../../learning/littleEndian.ts";
 
 export interface VerticalState {
-	/** The job's public seed, 32 bytes: draws the batches. */
+	/** The job's public 32-byte seed, which determines the batches. */
 	readonly seed: Uint8Array;
-	/** Released sums of the own parts' outputs that no errors or scores have followed yet, chunk by chunk. */
+	/** The released sums of the bottom models' outputs, by chunk, that still await errors or scores. */
 	readonly activations: readonly Float64Array[];
-	/** The last errors that came back, and which step they belong to. */
+	/** The most recently returned errors, and their step. */
 	readonly errors?: { readonly step: number; readonly values: Float64Array };
 }
 

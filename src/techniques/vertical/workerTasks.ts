@@ -22,7 +22,7 @@ import { decodeVerticalState, encodeVerticalState } from "./verticalState.ts";
 
 type Job = LocalJob<VerticalJob, VerticalPlan>;
 
-/** Records in memory and in the common order, noise tables built. */
+/** A cached party with its records loaded in the aligned order and its noise tables built. */
 interface OpenParty extends CachedJob {
 	readonly party: VerticalParty;
 }

@@ -2,10 +2,16 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Message, type MessageKind, read, say } from "./messages.ts";
 
-/** Yields each message for the other organization, is resumed with that one's message, and ends with a result. */
+/**
+ * A protocol that yields each outgoing message, resumes with the other organization's message, and returns a
+ * result.
+ */
 export type Exchange<Result> = AsyncGenerator<Uint8Array, Result, Uint8Array>;
 
-/** Sends a message and returns the other organization's of the same kind. @throws AlthingError `encryption.malformed` */
+/**
+ * Sends a message and returns the other organization's message of the same kind.
+ * @throws AlthingError `encryption.malformed`
+ */
 export async function* exchanged<Kind extends MessageKind>(
 	kind: Kind,
 	message: Message<Kind>,

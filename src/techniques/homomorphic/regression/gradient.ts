@@ -1,11 +1,9 @@
 /**
- * The gradient of a regression whose scores are a sum of two secret parts, a + v.
- *
- * The sigmoid is a polynomial, 0.5 + 0.15012 u - 0.001593 u^3, its best one of degree 3 on [-8, 8] in the least-squares
- * sense (Kim et al., Secure Logistic Regression Based on Homomorphic Encryption, 2018). So a record's error is
- * own(a) + own(v) + 3 c a^2 v + 3 c a v^2: a sum of products of what one side knows and what the other does, and the
- * gradient of one side's columns X a sum of three matrices times vectors of the other's:
- *
+ * The gradient of a regression whose scores are the sum of two secret parts, a + v.
+ * The sigmoid is approximated by 0.5 + 0.15012 u - 0.001593 u^3, its least-squares cubic on [-8, 8] (Kim et
+ * al., Secure Logistic Regression Based on Homomorphic Encryption, 2018). A record's error is then own(a) +
+ * own(v) + 3 c a^2 v + 3 c a v^2, a sum of products with one factor from each party. The gradient for one
+ * party's columns X therefore needs three products of its matrices with the other party's vectors:
  *   X^T error = X^T own(a) + X^T own(v) + (3 c a^2 X)^T v + (3 c a X)^T v^2
  */
 import type { EncryptedJob } from "./specification.ts";

@@ -10,7 +10,10 @@
  */
 import { MATRIX_SCALE } from "./gradient.ts";
 
-/** Both organizations step at once and share the constant, so a full Newton step would overshoot twofold. */
+/**
+ * Both organizations step simultaneously and share the constant, so a full Newton step would overshoot
+ * twofold.
+ */
 const DAMPING = 0.5;
 /** A column that its predecessors explain up to ten steps of the fixed-point grid gets no coefficient. */
 const MIN_VARIANCE = (10 / MATRIX_SCALE) ** 2;

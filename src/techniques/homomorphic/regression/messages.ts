@@ -25,7 +25,7 @@ const evaluation = z.strictObject({
 });
 
 const SHAPES = {
-	/** At the beginning of a stage. */
+	/** Sent at the start of a stage. */
 	opening: z.strictObject({ digest: bytes, publicKey: bytes, columns: z.int().min(1).max(256) }),
 	/** Encrypted under the sender's key. */
 	vectors: z.strictObject({ vectors: some(3) }),
@@ -47,15 +47,24 @@ const SHAPES = {
 		plainMs: amount,
 		sentBytes: amount,
 		evaluation: evaluation.optional(),
-		/** Least squares while it trains: the preconditioner and the running averages (leastSquares.ts). */
+		/**
+		 * The preconditioner and the running averages, present while a least-squares model trains
+		 * (leastSquares.ts).
+		 */
 		inverse: reals.optional(),
 		stepSize: amount.optional(),
 		meanWeights: reals.optional(),
 		meanGradient: reals.optional(),
-		/** Least squares: whether a score was clipped in an averaged step, and in the end the norm of the mean gradient. */
+		/**
+		 * For least squares: whether a score was clipped in an averaged step and, after training, the norm of the
+		 * mean gradient.
+		 */
 		wasClipped: z.boolean().optional(),
 		decrement: amount.optional(),
-		/** Once trained. An input is slope x value + offset, and a numeric label is slope x score + offset. */
+		/**
+		 * Present after training. An input is slope x value + offset, and a numeric label is slope x score +
+		 * offset.
+		 */
 		trainedRecords: amount.optional(),
 		slopes: reals.optional(),
 		offsets: reals.optional(),

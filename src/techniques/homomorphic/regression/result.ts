@@ -17,7 +17,7 @@ import {
  * organizations' columns: half a standard error at r = 0.998.
  */
 const CONVERGED_BELOW = 0.02;
-/** The averaged steps must pass over the records this often. */
+/** The minimum number of passes over the records during the averaged steps. */
 const AVERAGED_PASSES = 2;
 /** Residuals must span this many steps of their fixed-point grid. */
 const MIN_ERROR = 16 / VECTOR_SCALE;
@@ -73,7 +73,10 @@ interface Weight {
 	readonly column: string;
 	readonly organization: "submitter" | "other";
 	readonly weight: number;
-	/** Null for a column without one. Absent in jobs of versions that did not record the columns' units. */
+	/**
+	 * Null for a column without a coefficient. Absent in jobs from versions that did not record the columns'
+	 * units.
+	 */
 	readonly coefficient?: number | null;
 }
 

@@ -5,7 +5,7 @@ import { FeatureEncoder, rangeOf } from "../../../data/features/featureEncoder.t
 import type { DatasetSchema } from "../../../data/schema.ts";
 import type { Part } from "./messages.ts";
 
-/** The line that takes one range to another. */
+/** Returns the affine map from one range to another. */
 function mapping([fromLow, fromHigh]: Bounds, [toLow, toHigh]: Bounds): { slope: number; offset: number } {
 	const slope = (toHigh - toLow) / (fromHigh - fromLow);
 	return { slope, offset: toLow - slope * fromLow };

@@ -19,7 +19,7 @@ type Job = LocalJob<EncryptedJob, EncryptedPlan>;
  * submitter has labels.
  */
 export interface StageRecords {
-	/** Equal at organizations with the same records. */
+	/** A digest that is equal at organizations with the same records. */
 	readonly digest: Uint8Array;
 	/** The column names, with the constant last. */
 	readonly names: readonly string[];
@@ -30,7 +30,7 @@ export interface StageRecords {
 	/** The number of shared records in the training set. */
 	readonly trainedRecords: number;
 	readonly units: Pick<Part, "slopes" | "offsets" | "labelScale">;
-	/** In the first stage of least squares. */
+	/** Present in the first stage of least squares. */
 	readonly preconditioner?: ReturnType<typeof preconditionerOf>;
 }
 
@@ -100,8 +100,10 @@ function prepared(dataset: Dataset<Floats>, description: DatasetSchema): Dataset
 }
 
 /**
- * @param width one more than the dataset's columns for a last column of ones, whose weight is the model's constant
- * @param isRounded to the grid of the encrypted products, so that both halves of a gradient are of the same values
+ * @param width the dataset's number of columns, plus one for a final column of ones whose weight is the
+ *   model's constant
+ * @param isRounded whether to round to the grid of the encrypted products, so that both halves of a gradient
+ *   use the same values
  */
 function featuresOf(
 	{ features, columns, rows }: Dataset<Float64Array>,

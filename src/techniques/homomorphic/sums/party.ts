@@ -129,7 +129,7 @@ export class SumParty implements ComputingHost {
 			this.#party,
 		);
 		this.#keyHash = hashFields("althing/encrypted-sums-key/1", ...parts.map(({ content }) => content));
-		// Under another key an honest party's proofs would fail, and it would be named for them.
+		// Under a different key, an honest party's proofs would fail and it would be blamed.
 		if ((yield this.#keyHash).some((hash) => !equalBytes(hash, this.#keyHash)))
 			throw new AlthingError(
 				"encryption.changed",

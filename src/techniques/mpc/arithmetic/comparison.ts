@@ -141,12 +141,15 @@ export function isLess(a: Numbers, b: Numbers | number): Bits {
 	return isNegative(a.minus(b));
 }
 
-/** 1 where a number is 0. Rounds: 3 for 64 bits, 2 for 15, 1 for 4. Openings: little more than 1 a bit. */
+/**
+ * Returns 1 where a number is 0. Rounds: 3 for 64 bits, 2 for 15, 1 for 4. Openings: slightly more than 1 per
+ * bit.
+ */
 export function isZero(x: Numbers): Bits {
 	const { circuit, range, length } = x;
 	requireRoom(range);
 	if (range.least > 0n || range.largest < 0n) return Numbers.constant(circuit, [0]).repeated(length);
-	// So that 0 is the only multiple of 2^bits in the range.
+	// Size the bits so that 0 is the only multiple of 2^bits in the range.
 	const bits = signedBits({ least: range.least - 1n, largest: range.largest }) - 1;
 	if (bits === 0) return x.asFraction(0).plus(1);
 	const single = bits <= LAST_DIGIT_BITS;

@@ -103,15 +103,16 @@ function reciprocal(x: Numbers): Numbers {
 }
 
 /**
- * 1 / sqrt(x) for x in [1/4, 1). From y = (17 - 10 x) / 8, which is off by an eighth at most, g = x y and h = y / 2
- * tend to sqrt(x) and 1 / (2 sqrt(x)) as both are multiplied with 3/2 - g h.
+ * Computes 1 / sqrt(x) for x in [1/4, 1). The initial guess y = (17 - 10 x) / 8 is off by at most one eighth.
+ * Then g = x y and h = y / 2 converge to sqrt(x) and 1 / (2 sqrt(x)) as both are repeatedly multiplied by 3/2
+ * - g h.
  */
 function inverseRoot(x: Numbers): Numbers {
 	const bits = x.fraction;
 	const first = x.scaled(-10n).plus(17);
 	let half = first.asFraction(bits + 4);
 	let root = x.times(first.asFraction(bits + 3), bits, SLACK);
-	// 1 - x y^2 is below 2^-2, and its square times 0.82 at most is left after a step.
+	// The error 1 - x y^2 starts below 2^-2, and each step reduces it to at most 0.82 times its square.
 	for (let correct = 2; correct < bits; correct = 2 * correct + 0.28) {
 		const factor = root.times(half, bits, 1).negated().plus(1.5);
 		half = half.times(factor, bits, SLACK);

@@ -7,13 +7,13 @@ import { inverse } from "./inverse.ts";
 import { diagonalIn, identity } from "./matrices.ts";
 import type { Numbers } from "./numbers.ts";
 
-/** Bits behind the point of the matrix. Its rounding errors are far below the damping, among 16 parties too. */
+/** The matrix's fractional bits. Its rounding errors are far below the damping, even among 16 parties. */
 export const MATRIX_BITS = 40;
 /** 2^-24 is added to the diagonal. That bounds the inverse, and only matters for eigenvalues about as small. */
 export const DAMPING_BITS = 24;
 const MIN_EIGENVALUE = 0.9 * 2 ** -DAMPING_BITS;
 const MAX_INVERSE = 1.25 / MIN_EIGENVALUE;
-/** With the 25 bits before the point of the inverse, these fill a product. */
+/** Together with the inverse's 25 integer bits, these fill a product. */
 const INVERSE_BITS = { inverse: 21, product: 17 };
 /** Each pass shrinks the residual by a factor of 100 or more. */
 const PASSES = 3;
@@ -25,8 +25,8 @@ export class LinearSystem {
 
 	/**
 	 * Rounds: about 65.
-	 * @param matrix size x size, with {@link MATRIX_BITS}; positive semidefinite whatever the data
-	 * @param largestEigenvalue whatever the data
+	 * @param matrix size x size, with {@link MATRIX_BITS}; must be positive semidefinite for any data
+	 * @param largestEigenvalue an upper bound that holds for any data
 	 */
 	constructor(matrix: Numbers, size: number, largestEigenvalue: number) {
 		this.#size = size;
@@ -41,8 +41,8 @@ export class LinearSystem {
 	}
 
 	/**
-	 * The solution of the damped system. Rounds: 12 at most.
-	 * @param fraction of the solution: 30 bits at most
+	 * Returns the solution of the damped system. Rounds: at most 12.
+	 * @param fraction the solution's fractional bits, at most 30
 	 */
 	solve(rightSide: Numbers, fraction: number): Numbers {
 		const { range } = rightSide;

@@ -2,7 +2,7 @@
 import type { CircuitBuilder } from "../circuitBuilder.ts";
 import { Numbers } from "./numbers.ts";
 
-/** 0, 1, ... up to a length. */
+/** Returns 0, 1, ..., length - 1. */
 export function indices(length: number): number[] {
 	return Array.from({ length }, (_, index) => index);
 }
@@ -33,8 +33,8 @@ export function transposed(matrix: Numbers, columns: number): Numbers {
 }
 
 /**
- * The exact sum of squares of each row. Rounds: 1.
- * @param magnitude of a sum at most, where less has been shown than follows from the elements
+ * Returns the exact sum of squares of each row. Rounds: 1.
+ * @param magnitude a proven bound on each sum, if it is tighter than the one that the elements imply
  */
 export function sumsOfSquares(matrix: Numbers, rows: number, magnitude?: number): Numbers {
 	const inner = matrix.length / rows;

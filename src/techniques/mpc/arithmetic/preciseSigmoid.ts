@@ -8,9 +8,9 @@
  */
 import { Numbers } from "./numbers.ts";
 
-/** Bits behind the point of a probability. */
+/** The fractional bits of a probability. */
 export const PROBABILITY_BITS = 30;
-/** The cubic keeps the sign of the log-odds, and most of their size, up to here. */
+/** Up to this bound, the cubic preserves the sign and most of the magnitude of the log-odds. */
 const CUBIC_RANGE = 1.5;
 /** Leaves room for rounding errors in ranges. */
 const SLACK = 1.05;
@@ -55,7 +55,10 @@ function squared({ a, b, least, largest }: Odds): Odds {
 	return { a: square(a), b: square(b), least: least ** 2 / 2, largest: largest ** 2 };
 }
 
-/** Both times least + largest - (a + b), and times the power of two that brings the largest sum into (1/2, 1]. */
+/**
+ * Multiplies both values by least + largest - (a + b), and by the power of two that scales the largest sum
+ * into (1/2, 1].
+ */
 function normalized({ a, b, least, largest }: Odds): Odds {
 	const { circuit } = a;
 	const ends = BigInt(Math.round((least + largest) * 2 ** PROBABILITY_BITS));

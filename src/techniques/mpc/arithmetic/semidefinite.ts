@@ -31,8 +31,9 @@ export function eigenvalueTolerance(bounds: MatrixBounds): number {
 }
 
 /**
- * For each organization, a vector that is 0 throughout only if its matrix passes. Rounds: none until it is opened.
- * @param matrices by place, the entries on and above the diagonal, by rows; validated to be at most `largestDiagonal`
+ * Returns, for each organization, a vector that is all zeros only if its matrix passes. Rounds: none until it
+ * is opened.
+ * @param matrices each party's upper triangle in row-major order, validated to be at most `largestDiagonal`
  */
 export function factorErrors(
 	circuit: StageCircuit,

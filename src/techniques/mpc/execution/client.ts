@@ -19,7 +19,7 @@ export class Client {
 		this.#threshold = threshold;
 	}
 
-	/** Names and lengths of the vectors that {@link share} takes. */
+	/** The names and lengths of the vectors that {@link share} expects. */
 	get inputs(): ReadonlyMap<string, number> {
 		return new Map(inputsOf(this.#circuit, this.#place).map(({ name, length }) => [name, length]));
 	}

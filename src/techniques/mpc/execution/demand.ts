@@ -19,7 +19,7 @@ export function expandsKeys(circuit: Circuit, schedule?: Schedule): boolean {
 	return parties <= MAX_PARTIES_WITH_INTEGERS && clientsOf(circuit) > 0;
 }
 
-/** Whether a circuit takes random integers of bounded size. */
+/** Whether a circuit needs bounded random integers. */
 function needsIntegers(circuit: Circuit, { layers } = scheduleOf(circuit)): boolean {
 	const { instructions } = circuit;
 	return (
@@ -44,7 +44,7 @@ export function demandOf(circuit: Circuit, { preparations, remasked }: Schedule)
 	const inputs = allInputs(circuit);
 	const drawn = instructions.flatMap(({ op }, register) => (op === "random" ? [register] : []));
 	const batches = Math.ceil(checkedBits(circuit) / BITS_PER_CHECK);
-	// Each batch of input bits also takes a mask for each owner in it.
+	// Each batch of input bits also needs a mask for each owner in it.
 	const checks = (batches + Math.min(1, preparations.length)) * CHECK + batches * inputs.length;
 	return [...drawn, ...preparations.flat(), ...remasked].reduce(
 		(sum, register) => sum + (lengths[register] as number),

@@ -138,8 +138,9 @@ export class PartyHost implements ComputingHost {
 	}
 
 	/**
-	 * Shares of a stage's outputs, by the place of whom they are for. They are empty if an earlier version stored other
-	 * outputs. That is no error, because a completed job discloses again whenever it is shown.
+	 * Returns the shares of a stage's outputs, indexed by recipient. They are empty if an earlier version
+	 * stored different outputs. That is not an error, because a completed job discloses again whenever it is
+	 * shown.
 	 */
 	disclose(stage: number, state: Uint8Array): readonly Uint8Array[] {
 		const circuit = this.#circuit(stage);
@@ -225,7 +226,7 @@ function areOutputsOf(
 	);
 }
 
-/** In the field's encoding. */
+/** Serializes the state in the field's encoding. */
 function encodedState({ kept, outputs }: Computed): Uint8Array {
 	const bytes = (vectors: Readonly<Record<string, SharedVector>>) =>
 		Object.fromEntries(

@@ -34,7 +34,7 @@ export function* requireBits(
 		yield* checkBatch(batch, hashFields("althing/mpc-bit-check/1", coins, index), field, openings, sharing);
 }
 
-/** Consecutive runs of all owners' bits, of which only the last is not full. */
+/** Splits all owners' bits into consecutive batches. Only the last may be partial. */
 function batchesOf(bits: readonly BigUint64Array[], { words }: Field): OwnedBits[][] {
 	const batches: OwnedBits[][] = [];
 	let room = 0;

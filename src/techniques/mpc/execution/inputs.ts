@@ -16,7 +16,7 @@ export interface CircuitInput {
 	readonly sharedLength: number;
 }
 
-/** The inputs of all places, in order. */
+/** Returns the inputs of all parties, in order. */
 export function allInputs(circuit: Circuit): CircuitInput[] {
 	return circuit.instructions.flatMap((instruction, register) => {
 		if (instruction.op !== "input") return [];
@@ -29,7 +29,7 @@ export function allInputs(circuit: Circuit): CircuitInput[] {
 	});
 }
 
-/** The inputs of one place, in order. */
+/** Returns the inputs of one party, in order. */
 export function inputsOf(circuit: Circuit, place: number): CircuitInput[] {
 	return allInputs(circuit).filter(({ party }) => party === place);
 }
@@ -124,8 +124,10 @@ function resized(numbers: Uint8Array, from: number, to: number): Uint8Array {
 }
 
 /**
- * The elements that an owner shares for an input: its bits, or else its values.
- * @throws AlthingError `mpc.bad_input` for another number of values than the circuit asks for, and for too large ones
+ * Returns the elements that an owner shares for an input: its bits if it has a range, and otherwise its
+ * values.
+ * @throws AlthingError `mpc.bad_input` if the number of values differs from what the circuit expects, or a
+ *   value is too large
  */
 export function elementsToShare(
 	field: Field,

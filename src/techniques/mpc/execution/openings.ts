@@ -40,7 +40,7 @@ const MAX_ADDING_ALL = 16;
 /** Smaller batches of products are not worth the extra round. */
 const MIN_PARTED = 1024;
 
-/** Elements that a party sends to open one product among many. */
+/** Returns the number of elements that a party sends per product when many products are opened together. */
 export function sentForProduct(parties: number): number {
 	return parties > MAX_ADDING_ALL ? 2 : parties - 1;
 }
@@ -162,7 +162,7 @@ export class Openings {
 	}
 }
 
-/** @throws AlthingError `mpc.malformed` with the sender's place */
+/** @throws AlthingError `mpc.malformed` with the sender's index */
 export function decodedFrom(
 	encoding: Pick<Field, "decode">,
 	bytes: Uint8Array,

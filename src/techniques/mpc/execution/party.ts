@@ -86,15 +86,15 @@ export class Party {
 		this.#vectors = new Vectors(circuit, this.#field, this.#schedule);
 	}
 
-	/** Names and lengths of the vectors that {@link compute} takes. */
+	/** The names and lengths of the vectors that {@link compute} expects. */
 	get inputs(): ReadonlyMap<string, number> {
 		const own = this.#inputsOf(this.#own.party);
 		return new Map(own.map(({ name, length }) => [name, length]));
 	}
 
 	/**
-	 * Agrees on keys, makes random bits and products of random numbers, and checks them.
-	 * @throws AlthingError `mpc.*`; `places` among its facts has those who certainly cheated
+	 * Agrees on keys, generates random bits and products of random numbers, and checks them.
+	 * @throws AlthingError `mpc.*`; its fact `places` lists the parties that certainly cheated
 	 */
 	*prepare(): Exchange<void> {
 		const { context, circuit, ring } = this.#run;
@@ -122,8 +122,8 @@ export class Party {
 	}
 
 	/**
-	 * @param inputs whole numbers below 2^53 in absolute value, as {@link inputs} asks for them
-	 * @throws AlthingError `mpc.bad_input` for others, and as {@link prepare} does
+	 * @param inputs integers below 2^53 in absolute value, matching {@link inputs}
+	 * @throws AlthingError `mpc.bad_input` for invalid inputs, and the errors of {@link prepare}
 	 */
 	*compute(inputs: Readonly<Record<string, Float64Array>>): Exchange<Computed> {
 		yield* this.#share(inputs);
@@ -199,7 +199,7 @@ export class Party {
 		);
 	}
 
-	/** Random bits, and products of hidden parts. */
+	/** Prepares random bits and products of hidden parts. */
 	*#prepareRound(registers: readonly Register[]): Exchange<void> {
 		const vectors = this.#vectors;
 		const drafts = registers.map((register) => {
@@ -215,7 +215,10 @@ export class Party {
 		}
 	}
 
-	/** Everybody broadcasts its masked inputs. None is used until all have received the same and all bits are checked. */
+	/**
+	 * Every party broadcasts its masked inputs. No input is used until all parties have received the same
+	 * values and all bits are checked.
+	 */
 	*#share(inputs: Readonly<Record<string, Float64Array>>): Exchange<void> {
 		const field = this.#field;
 		const { encodingOf, maskValues, clients, openings, preparation } = this.#randomness;
@@ -234,8 +237,8 @@ export class Party {
 	}
 
 	/**
-	 * Sends this party's masked inputs, in as many turns as the largest inputs of any party take.
-	 * @returns every party's, by place
+	 * Sends this party's masked inputs, in as many turns as the party with the largest inputs needs.
+	 * @returns all masked inputs, indexed by party
 	 * @throws AlthingError `mpc.malformed`
 	 */
 	*#broadcastInputs(own: Uint8Array): Exchange<Uint8Array[]> {
@@ -247,7 +250,7 @@ export class Party {
 		const largest = Math.max(1, ...all.map(({ length }) => length));
 		for (let at = 0; at < largest; at += INPUT_BYTES_PER_TURN) {
 			const partOf = (bytes: Uint8Array) => bytes.subarray(at, at + INPUT_BYTES_PER_TURN);
-			// A copy, because a view would take its whole buffer along to another thread.
+			// Send a copy, because a view would carry its whole buffer to another thread.
 			const received = yield new Array<Uint8Array>(all.length).fill(new Uint8Array(partOf(own)));
 			for (const [place, part] of all.map(partOf).entries()) {
 				if (received[place]?.length !== part.length) throw wrongInputSize(place);
@@ -258,8 +261,8 @@ export class Party {
 	}
 
 	/**
-	 * Stores the masked inputs of one place.
-	 * @returns this party's shares of that place's input bits
+	 * Stores one party's masked inputs.
+	 * @returns this party's shares of that party's input bits
 	 * @throws AlthingError `mpc.malformed`
 	 */
 	#receiveInputs(place: number, bytes: Uint8Array): BigUint64Array {

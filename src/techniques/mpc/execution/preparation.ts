@@ -86,7 +86,7 @@ export class OpenedPreparation implements Preparation {
 	free(): void {}
 }
 
-/** Element by element, or as matrices. */
+/** Multiplies element-wise, or as matrices if a shape is given. */
 export function multiplied(
 	field: Field,
 	a: BigUint64Array,

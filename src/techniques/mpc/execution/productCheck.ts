@@ -109,7 +109,8 @@ function asOne(products: readonly Product[], field: Field, coins: Uint8Array): I
 				sum: field.matmul(product, factors, 1, length, 1),
 			};
 		}
-		// As Freivalds 1977 checks a matrix product: by a random combination of its rows, and one of its columns.
+		// Check a matrix product as in Freivalds 1977, with one random combination of its rows and one of its
+		// columns.
 		const { rows, inner, columns } = shape;
 		const [ofRows, ofColumns] = [field.expand(coins, 2 * i, rows), field.expand(coins, 2 * i + 1, columns)];
 		return {

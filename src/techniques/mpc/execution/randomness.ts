@@ -45,7 +45,7 @@ export interface Randomness {
 	readonly integers: Pick<PseudorandomSharing, "integers" | "truncation"> | undefined;
 	readonly openings: Openings;
 	readonly preparation: Preparation;
-	/** The wire encoding of an input less its masks. */
+	/** Returns the wire encoding of an input minus its masks. */
 	encodingOf(input: CircuitInput): InputEncoding;
 	/** Returns this party's shares of an input's mask, which the input's owner knows. */
 	maskShares(register: Register): BigUint64Array;

@@ -3,7 +3,7 @@ import type { Field } from "../../../../crypto/mpc/fields/field.ts";
 
 /** Returns 1 for each public element that is a square and 0 otherwise, by Euler's criterion. */
 export function areSquares(field: Field, values: BigUint64Array): BigUint64Array {
-	// p = 2^n - 1, so that the exponent has n - 1 ones for bits.
+	// Since p = 2^n - 1, the exponent consists of n - 1 one bits.
 	const exponentBits = field.modulus.toString(2).length - 1;
 	let power = values;
 	let bits = 1;

@@ -55,7 +55,7 @@ export class Vectors {
 		this.#prepared.set(register, product);
 	}
 
-	/** Both parts, with zeros where they are left out. */
+	/** Returns both parts, with zeros for an omitted part. */
 	split(register: Register): { readonly known: BigUint64Array; readonly hidden: BigUint64Array } {
 		const { known, hidden } = this.#at(register);
 		return { known: known ?? this.#zeros(register), hidden: hidden ?? this.#zeros(register) };
@@ -176,7 +176,7 @@ export class Vectors {
 		}
 	}
 
-	/** @param wanted the other part may be left out */
+	/** @param wanted the part that is needed; the other may be omitted */
 	#product(register: Register, instruction: Product, wanted?: Part): Split {
 		const [a, b] = [instruction.a, instruction.b].map((factor) => this.#at(factor)) as [Split, Split];
 		const isShared = (factor: Register) => this.#schedule.timings[factor]?.isPublic === false;
@@ -210,7 +210,7 @@ export class Vectors {
 		return multiplied(this.#field, a, b, instruction.op === "matmul" ? instruction : undefined);
 	}
 
-	/** Public numbers, taken as signed, divided and rounded down. */
+	/** Divides public numbers, interpreted as signed, and rounds down. */
 	#truncated(vector: BigUint64Array, shift: number): BigUint64Array {
 		if (shift === 0) return vector;
 		const field = this.#field;

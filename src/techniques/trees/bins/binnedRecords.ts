@@ -6,8 +6,9 @@ import { type FeatureEncoder, scaled } from "../../../data/features/featureEncod
 import { edgesUpTo } from "../model/treeModel.ts";
 
 /**
- * @param edges of each column, as codes
- * @returns [rows, columns], numbered as `ColumnBins` says
+ * Assigns each value to its bin.
+ * @param edges each column's bin edges, as codes
+ * @returns [rows, columns], numbered as described in `ColumnBins`
  */
 export function binned(
 	{ layout, width, scale }: FeatureEncoder,

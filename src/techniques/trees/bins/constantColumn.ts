@@ -6,12 +6,18 @@
 import { sumOf } from "../state/step.ts";
 import type { Probe } from "../state/treeState.ts";
 
-/** Standard deviations of its noise that the share outside the most frequent bin may reach. */
+/** The share outside the most frequent bin is attributed to noise up to this many standard deviations. */
 const DOUBT = 2.5;
-/** A column with more than this outside that bin is never taken for constant, however large the noise. */
+/**
+ * A column with more than this share outside its most frequent bin never counts as constant, however large
+ * the noise.
+ */
 const MAX_OUTSIDE = 0.12;
 
-/** All records in one bin if noise explains the measured share outside it; otherwise the shares as they are. */
+/**
+ * Puts all records in one bin if noise explains the measured share outside it. Otherwise returns the shares
+ * unchanged.
+ */
 function concentrated(
 	shares: readonly number[],
 	bin: number,
@@ -27,9 +33,9 @@ function mostFrequent(shares: readonly number[]): number {
 }
 
 /**
- * The shares of a column's categories.
- * @param counts noisy, from which the shares were estimated
- * @param noise standard deviation of one measured share
+ * Returns the shares of a column's categories.
+ * @param counts the noisy counts from which the shares were estimated
+ * @param noise the standard deviation of one measured share
  */
 export function categoryShares(
 	shares: readonly number[],

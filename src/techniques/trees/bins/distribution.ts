@@ -11,7 +11,7 @@ export interface Distribution {
 	readonly shares: readonly number[];
 }
 
-/** Neighbouring probes that contradict each other, and their mean. */
+/** Adjacent probes that violate monotonicity, and their mean. */
 interface Pool {
 	readonly probes: readonly Probe[];
 	readonly code: number;
@@ -44,9 +44,10 @@ function pooled(sorted: readonly Probe[]): Pool[] {
 }
 
 /**
- * The points between the centres of two neighbouring pools: none, unless the straight line between them passes beyond all
- * probes of either. The distribution then jumps in the gap between the pools, and both stay flat up to it. The line would
- * spread a frequent value over bins that hold no record.
+ * Returns the points to insert between the centers of two adjacent pools. There are none unless the straight
+ * line between the centers passes beyond all probes of either pool. In that case the distribution jumps in
+ * the gap between the pools and is flat on both sides. The line would spread a frequent value over empty
+ * bins.
  */
 function jumpBetween(left: Pool, right: Pool | undefined): Probe[] {
 	if (right === undefined) return [];
@@ -72,7 +73,8 @@ export function fitDistribution([least, largest]: Bounds, probes: readonly Probe
 		[pool.code, pool.share],
 		...jumpBetween(pool, pools[i + 1]),
 	]);
-	// Flat out to the outermost probes, so that a frequent value at a bound, such as zero, keeps its share.
+	// Extend the fit flat to the outermost probes, so that a frequent value at a bound, such as zero, keeps its
+	// share.
 	const [first, last] = [points[0], points.at(-1)];
 	if (first !== undefined && last !== undefined) {
 		points.unshift([Math.min(first[0], sorted[0]![0]), first[1]]);
@@ -107,9 +109,9 @@ export function sharesBetween(distribution: Distribution, edges: readonly number
 }
 
 /**
- * Merges neighbouring bins until at most `most` are left and none is empty. The two whose shares have the least product
- * go first, which evens out the bins and leaves a frequent value a bin of its own.
- * @returns the places of the edges that stay; edge i lies behind bin i
+ * Merges adjacent bins until at most `most` remain and none is empty. The pair whose shares have the smallest
+ * product is merged first, which evens out the bins and leaves a frequent value in its own bin.
+ * @returns the indices of the remaining edges; edge i follows bin i
  */
 export function evenEdges(binShares: readonly number[], most: number): number[] {
 	const shares = [...binShares];
@@ -125,13 +127,13 @@ export function evenEdges(binShares: readonly number[], most: number): number[] 
 	return edges;
 }
 
-/** Between the quartiles of a normal distribution. */
+/** The interquartile range of a normal distribution, in standard deviations. */
 const DEVIATIONS_BETWEEN_QUARTILES = 1.35;
 
 /**
- * About the standard deviation: by the quartiles, or by a tail where that proves more, as for costs that most people
- * do not have (Chebyshev's inequality).
- * @param doubt share of the values that noise may have put into a tail
+ * Estimates the standard deviation from the quartiles, or from a tail if Chebyshev's inequality gives a
+ * larger value. The tail matters for columns such as costs, which are zero for most people.
+ * @param doubt the share of values that noise may have put into a tail
  */
 export function spreadOf(distribution: Distribution, doubt: number): number {
 	const [low, median, high] = [0.25, 0.5, 0.75].map((share) => quantileOf(distribution, share)) as [
@@ -147,8 +149,8 @@ export function spreadOf(distribution: Distribution, doubt: number): number {
 }
 
 /**
- * Shares from noisy counts: the nearest counts with the same total of which none is negative (Norm-Sub, Wang et al. 2020).
- * Only cutting off the negative ones would leave the positive noise of every empty bin.
+ * Estimates shares from noisy counts, using the nearest non-negative counts with the same total (Norm-Sub,
+ * Wang et al. 2020). Simply clamping negative counts would keep the positive noise in every empty bin.
  */
 export function sharesOf(counts: readonly number[]): number[] {
 	const total = sumOf(counts);

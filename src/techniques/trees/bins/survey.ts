@@ -17,9 +17,9 @@ const FEWEST_PROBES = 3;
 const SURVEY_SHARE = 0.1;
 const MAX_ROUNDS = 30;
 const ROUNDS_WITHOUT_NOISE = 3;
-/** Its multiples are spread most evenly over [0, 1): no two rounds probe the same quantiles. */
+/** Multiples of this ratio spread most evenly over [0, 1), so no two rounds probe the same quantiles. */
 const GOLDEN_RATIO = 0.6180339887;
-/** Standard deviations of one bin's noise that a measured tail may be off by. */
+/** The possible error of a measured tail, in standard deviations of one bin's noise. */
 const TAIL_DOUBT = 8;
 const MIN_SPREAD = 1e-6;
 
@@ -55,7 +55,7 @@ export function surveyStep(table: Table, state: TreeState): Step {
 	const columns = surveyedColumns(table);
 	const features = table.columns.length;
 	const weight = 1 / Math.sqrt(columns.length);
-	// More probes where each bin still holds far more records than noise.
+	// Use more probes as long as each bin still holds far more records than noise.
 	const count = table.hasNoise
 		? Math.max(FEWEST_PROBES, Math.floor((state.signalToNoise * weight) / 8))
 		: Infinity;
@@ -126,7 +126,9 @@ function publicEdgesOf({ edges, bounds, bins }: OrderedColumn): readonly number[
 	);
 }
 
-/** Every histogram counts them; one of fewer bins has less noise. */
+/**
+ * Estimates the number of records. Every histogram counts them, and those with fewer bins have less noise.
+ */
 function recordsIn(histograms: readonly (readonly number[])[]): number {
 	const weights = histograms.map(({ length }) => 1 / length);
 	return Math.round(sumOf(histograms.map((counts, i) => sumOf(counts) * weights[i]!)) / sumOf(weights));

@@ -37,7 +37,7 @@ export class Captions {
 		return axes.map(({ column }) => this.column(column)).join(" × ");
 	}
 
-	/** As "40 to under 50", "surgery" or "missing". */
+	/** Returns a cell's label, such as "40 to under 50", "surgery" or "missing". */
 	cell(place: number, cell: Cell): string {
 		const column = this.columns[place]!;
 		if (this.isMissing(place, cell)) return column.kind === "category" ? "other or missing" : "missing";
@@ -57,7 +57,9 @@ export class Captions {
 		return bins[0] === this.model.bins[place]!.shares.length - 1;
 	}
 
-	/** False for missing values of a column whose description allows none. */
+	/**
+	 * Whether a cell can occur. The missing-value cell cannot if the column's schema allows no missing values.
+	 */
 	isPossible(place: number, cell: Cell): boolean {
 		const column = this.columns[place]!;
 		return column.kind === "category" || column.missing !== undefined || !this.isMissing(place, cell);

@@ -12,7 +12,7 @@ import type { Captions } from "./captions.ts";
 import type { EffectAxis } from "./effects.ts";
 
 export interface Span {
-	/** Its place among the axis's cells. */
+	/** The index of the span's cell on the axis. */
 	readonly cell: number;
 	readonly fromPx: number;
 	readonly toPx: number;
@@ -22,7 +22,7 @@ export interface ColumnAxis {
 	readonly spans: readonly Span[];
 	/** The separate span after the values, for a number or date that may be missing. */
 	readonly missing?: Span;
-	/** Their values are pixels. */
+	/** The ticks, with their values in pixels. */
 	readonly ticks: readonly Tick[];
 	/** A note that the reader needs to interpret the axis. */
 	readonly note?: string;
@@ -33,10 +33,13 @@ const MAX_CATEGORIES = 10;
 const CROWDED = { records: 0.7, part: 0.15 };
 /** Parts of the axis at which values end and missing ones begin. */
 const BESIDE_MISSING = [0.8, 0.89] as const;
-/** Part of the axis by which the outer cells pass the bounds: one that holds a single value, as zero, must show. */
+/**
+ * The fraction of the axis by which the outer cells extend past the bounds. It keeps a cell visible that
+ * holds a single value, such as zero.
+ */
 const OVERHANG = 0.03;
 
-/** @param pixels where the lowest value or the first category lies, and the other end */
+/** @param pixels the positions of the lowest value or first category, and of the other end */
 export function columnAxis(axis: EffectAxis, captions: Captions, pixels: Interval): ColumnAxis {
 	const bounds = captions.bounds(axis.column);
 	return bounds === undefined

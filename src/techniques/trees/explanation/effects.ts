@@ -35,7 +35,7 @@ export interface Effect {
 export interface Explanation {
 	/** The mean score, by output. */
 	readonly baseline: readonly number[];
-	/** The most important first; none of a column that the model does not use. */
+	/** The effects in descending order of importance. Columns that the model does not use have none. */
 	readonly effects: readonly Effect[];
 }
 
@@ -70,7 +70,7 @@ function ofTerms(model: TreeModel): { effects: Effect[]; mean: readonly number[]
 	};
 }
 
-/** Terms of the same columns, on cells that are fine enough for all of them. */
+/** Sums terms over the same columns, on a grid that is fine enough for all of them. */
 function summed(terms: readonly Term[], { bins, intercept }: TreeModel): ReturnType<typeof centred> {
 	const isPair = terms[0]!.axes.length > 1;
 	const axes = terms[0]!.axes.map(({ column }) => {
@@ -91,7 +91,7 @@ function summed(terms: readonly Term[], { bins, intercept }: TreeModel): ReturnT
 	return centred(axes, scores);
 }
 
-/** @param keyOf the same for bins of one cell */
+/** @param keyOf returns the same key for all bins of one cell */
 function axisOf(column: number, { shares }: ColumnBins, keyOf: (bin: number) => string): EffectAxis {
 	const groups = Map.groupBy(shares.keys(), (bin) => (bin === shares.length - 1 ? undefined : keyOf(bin)));
 	const cells = [...groups.values()].map((bins) => ({ bins, share: sumOf(bins.map((bin) => shares[bin]!)) }));

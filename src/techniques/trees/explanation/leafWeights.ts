@@ -1,15 +1,15 @@
 /** Averages over a tree's leaves, weighted by their record counts. */
 import type { Leaf } from "../model/treeModel.ts";
 
-/** Noise can bring a count to zero or below. */
+/** A floor on record counts, because noise can make them zero or negative. */
 const FEWEST_RECORDS = 0.01;
 
-/** The leaf with a number of records that one can divide by. */
+/** Returns the leaf with a positive record count, which is safe to divide by. */
 export function weighed({ values, records }: Leaf): Leaf {
 	return { values, records: Math.max(FEWEST_RECORDS, records) };
 }
 
-/** Two weighed leaves as one. */
+/** Merges two leaves from {@link weighed}. */
 export function joined(left: Leaf, right: Leaf): Leaf {
 	const records = left.records + right.records;
 	const mean = (value: number, k: number) =>

@@ -21,8 +21,8 @@ interface Series {
 }
 
 /**
- * Elements within {@link PANEL}, from the origin.
- * @param scores that the axis of a single column's effect spans, zero among them
+ * Returns a panel's elements, positioned within {@link PANEL} relative to the origin.
+ * @param scores the axis range for a single column's effect, which includes zero
  */
 export function panelOf(effect: Effect, captions: Captions, scores: Interval): string[] {
 	const title = text(0, 14, captions.effect(effect), { sizePx: 13, isBold: true, widthPx: 316 });
@@ -38,7 +38,7 @@ export function panelOf(effect: Effect, captions: Captions, scores: Interval): s
 	];
 }
 
-/** The outputs that the effect moves most, in their own order. */
+/** Returns the outputs that the effect moves most, in their original order. */
 function seriesOf({ scores, importances }: Effect, { outputs }: Captions, most: number): Series[] {
 	return [...scores.keys()]
 		.sort((a, b) => importances[b]! - importances[a]!)
@@ -72,7 +72,10 @@ function steps(axis: EffectAxis, series: readonly Series[], captions: Captions, 
 	];
 }
 
-/** Bars of equal width, since bins are not: each bin's records are spread over the bars that it reaches. */
+/**
+ * Draws the density as equal-width bars. Bins vary in width, so each bin's records are spread over the bars
+ * that it overlaps.
+ */
 function density(spans: readonly Span[], cells: readonly Cell[], bottom: number): string[] {
 	const [left, right] = [spans[0]!.fromPx, spans.at(-1)!.toPx];
 	const width = (right - left) / DENSITY.bars;
@@ -122,7 +125,7 @@ function heatMap(
 	const upward = withMissing(columnAxis(second, captions, [bottom, plot.y]));
 	const tiles = across.spans.flatMap((a) =>
 		upward.spans.map((b) => ({
-			// A little over the next tile, so that no seam shows.
+			// Overlap the next tile slightly to hide the seam.
 			box: { x: a.fromPx, y: b.toPx - 0.2, width: a.toPx - a.fromPx + 0.2, height: b.fromPx - b.toPx + 0.2 },
 			score: scores[a.cell * second.cells.length + b.cell]!,
 		})),
@@ -149,7 +152,9 @@ function heatMap(
 	];
 }
 
-/** Missing values as one more cell, and no ticks closer together than their labels are high. */
+/**
+ * Adds missing values as an extra cell, and drops ticks that are closer together than the height of a label.
+ */
 function withMissing({ missing, ...axis }: ColumnAxis): ColumnAxis {
 	const ticks: Tick[] = [];
 	for (const tick of axis.ticks)

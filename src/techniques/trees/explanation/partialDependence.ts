@@ -26,7 +26,7 @@ export function partialDependence({ bins, intercept, trees }: TreeModel): Partia
 	const gains = bins.map(() => 0);
 	const walk = (tree: Tree): Subtree => {
 		if (!isBranch(tree)) return { ...weighed(tree), curves: new Map() };
-		// Noise gives records to a side whose bins hold none, as in any split of a constant column.
+		// Noise can assign records to a side whose bins are empty, as in any split of a constant column.
 		const sideOf = (side: Tree, goesLeft: number): Subtree => {
 			const { shares } = bins[tree.column]!;
 			const isEmpty = shares.every((share, bin) => share === 0 || tree.goesLeft[bin] !== goesLeft);

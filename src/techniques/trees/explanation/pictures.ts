@@ -18,7 +18,10 @@ export function curveFiles(effects: readonly Effect[]): string[] {
 	return Array.from({ length }, (_, page) => (page === 0 ? "curves.svg" : `curves-${page + 1}.svg`));
 }
 
-/** SVG by file name; none of a model that uses no column yet. @param effects the most important first */
+/**
+ * Returns the SVG images by file name. There are none if the model uses no column yet.
+ * @param effects in descending order of importance
+ */
 export function picturesOf(effects: readonly Effect[], captions: Captions): Map<string, string> {
 	if (effects.length === 0) return new Map();
 	return new Map([
@@ -27,7 +30,7 @@ export function picturesOf(effects: readonly Effect[], captions: Captions): Map<
 	]);
 }
 
-/** Sentences on what an effect is, and what it is not. */
+/** Returns notes on how to interpret an effect. */
 export function readingNotes({ model }: Captions): string[] {
 	const method =
 		model.kind === "boosted_trees"
@@ -84,7 +87,7 @@ function curvesSvg(effects: readonly Effect[], page: number, captions: Captions)
 	return svgDocument(title, width, height, [...head.elements, ...panels]);
 }
 
-/** One scale for a page, so that a small effect looks small. */
+/** Returns a common scale for a page, so that small effects look small. */
 function rangeOf(effects: readonly Effect[], captions: Captions): Interval {
 	let [least, largest] = [0, 0];
 	for (const { axes, scores } of effects.filter(({ axes }) => axes.length === 1)) {

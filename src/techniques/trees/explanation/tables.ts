@@ -8,7 +8,10 @@ import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";
 export const EFFECTS_FILE = "effects.json";
 const MAX_ROWS = 20;
 
-/** Lines of Markdown. @param isExported whether the pictures lie beside the card */
+/**
+ * Returns a section of the model card, as lines of Markdown.
+ * @param isExported whether the images are stored next to the card
+ */
 export function cardSection(
 	{ baseline, effects }: Explanation,
 	captions: Captions,

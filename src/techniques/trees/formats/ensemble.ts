@@ -16,16 +16,19 @@ import {
 export type Test =
 	/** Codes below the threshold go left. */
 	| { readonly kind: "below"; readonly threshold: number; readonly missingGoesLeft: boolean }
-	/** These places in the public list go right; all others left, with missing and unlisted values. */
+	/**
+	 * The categories at these indices of the public list go right. All others go left, as do missing and
+	 * unlisted values.
+	 */
 	| { readonly kind: "among"; readonly places: readonly number[] };
 
-/** The values of a node that splits are the mean of its leaves. */
+/** A node in a flattened tree. The values of a split node are the mean of its leaves. */
 export interface ListedNode extends Leaf {
-	/** `left` is a place in the list; the right child follows it, as XGBoost needs. */
+	/** `left` is an index into the node list. The right child follows it, as XGBoost requires. */
 	readonly split?: { readonly column: number; readonly test: Test; readonly left: number };
 }
 
-/** No code is below it: a split there parts missing values from all others. */
+/** No code is below this value, so a split here separates missing values from all others. */
 const LOWEST_FLOAT32 = -3.4028234663852886e38;
 /** Terms store shares, not record counts, so their leaves are scaled to this total. */
 const TERM_RECORDS = 1e6;
@@ -68,7 +71,7 @@ function listed(tree: Tree, bins: readonly ColumnBins[]): ListedNode[] {
 	return nodes;
 }
 
-/** @returns `isMirrored` where the test sends right what the split sends left */
+/** @returns the test, with `isMirrored` set if it swaps the split's left and right sides */
 function testOf({ kind, edges }: ColumnBins, goesLeft: Uint8Array): { test: Test; isMirrored: boolean } {
 	const missingGoesLeft = goesLeft.at(-1) === 1;
 	if (kind === "category") {
@@ -81,7 +84,7 @@ function testOf({ kind, edges }: ColumnBins, goesLeft: Uint8Array): { test: Test
 		: { test: { kind: "below", threshold, missingGoesLeft }, isMirrored: false };
 }
 
-/** Halves the cells of one axis after the other. */
+/** Converts a term to a tree by bisecting the cells of each axis in turn. */
 function treeOf({ axes, scores }: Term, bins: readonly ColumnBins[]): Tree {
 	const outputs = axes.reduce((count, { cells }) => count / cells, scores.length);
 	const from = (depth: number, cell: number, records: number): Tree => {
@@ -100,7 +103,7 @@ function halved(
 	{ kind, shares }: ColumnBins,
 	below: (cell: number, share: number) => Tree,
 ): Tree {
-	// In the order of their first bins: a cell of missing values alone comes last.
+	// Cells are ordered by their first bin, so a cell that holds only missing values comes last.
 	const groups = [...Map.groupBy(cellOf.keys(), (bin) => cellOf[bin]!)];
 	const between = (first: number, end: number): Tree => {
 		if (end - first === 1) {

@@ -23,7 +23,10 @@ import { ensembleOf, type ListedNode, type Test } from "./ensemble.ts";
 
 const LINK = { regression: "Identity", binary: "Sigmoid", multiclass: "Softmax" } as const;
 
-/** The bytes of an `.onnx` file, the same at every organization. @throws AlthingError `learning.not_finite` */
+/**
+ * Returns the bytes of an `.onnx` file, which are identical at every organization.
+ * @throws AlthingError `learning.not_finite`
+ */
 export function exportTreesOnnx(model: TreeModel, records: DescribedRecords): Uint8Array {
 	const ensemble = ensembleOf(model);
 	const writer = new OnnxWriter(operatorSetFor(records), NAME_PREFIX);
@@ -59,9 +62,9 @@ export function exportTreesOnnx(model: TreeModel, records: DescribedRecords): Ui
 }
 
 /**
- * The operator cannot test a set. So behind the codes comes one feature for each set of categories that some split
- * asks for, 1 for its members and 0 for the rest.
- * @returns what holds them all, [batch, columns + sets], and the feature of each such test
+ * The ONNX operator cannot test set membership. This function therefore appends an indicator feature to the
+ * codes for each set of categories that a split uses: 1 for members and 0 otherwise.
+ * @returns the tensor of all features, [batch, columns + sets], and the feature for each membership test
  */
 function writeMemberships(
 	writer: OnnxWriter,
@@ -129,7 +132,7 @@ function leafAttributes(ensemble: readonly ListedNode[][]): OnnxAttributes {
 	};
 }
 
-/** [batch, 1]: NaN for a record that could not have been trained on, else zero. */
+/** Returns a [batch, 1] tensor that is NaN for a record that training would reject, and zero otherwise. */
 function nanIfUnfit(writer: OnnxWriter, codes: string, { features }: DescribedRecords): string {
 	const ifMissing = Float32Array.from(columnsOf(features), (column) =>
 		column.kind === "category" || column.missing !== undefined ? 0 : Number.NaN,

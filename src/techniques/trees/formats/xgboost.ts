@@ -8,12 +8,15 @@ import { gainOf } from "../explanation/leafWeights.ts";
 import type { TreeModel } from "../model/treeModel.ts";
 import { ensembleOf, type ListedNode } from "./ensemble.ts";
 
-/** The first that keeps the names of categories; earlier ones pass over them. */
+/** The first XGBoost version that keeps category names. Earlier versions ignore them. */
 const VERSION = [3, 1, 0];
 const NO_PARENT = 2 ** 31 - 1;
 const NO_CHILD = -1;
 
-/** The text of the file, the same at every organization. @throws AlthingError `learning.not_finite` */
+/**
+ * Returns the text of the model file, which is identical at every organization.
+ * @throws AlthingError `learning.not_finite`
+ */
 export function exportXgboost(model: TreeModel, records: DescribedRecords): string {
 	const { task, intercept } = model;
 	const columns = columnsOf(records.features);
@@ -46,7 +49,8 @@ export function exportXgboost(model: TreeModel, records: DescribedRecords): stri
 			},
 		},
 		learner_model_param: {
-			// A score of zero: the intercept is the first tree, since versions differ in what they make of this.
+			// Use a base score of zero and store the intercept as the first tree, because XGBoost versions
+			// interpret this field differently.
 			base_score: task === "binary" ? "5E-1" : "0E0",
 			boost_from_average: "0",
 			num_class: String(task === "multiclass" ? outputs : 0),
@@ -65,7 +69,7 @@ function objectiveOf({ task, intercept }: TreeModel): object {
 	return { name, reg_loss_param: { scale_pos_weight: "1" } };
 }
 
-/** XGBoost takes no name with `[`, `]` or `<`. */
+/** XGBoost rejects names that contain `[`, `]` or `<`. */
 function featureNames(columns: readonly FeatureColumn[]): string[] {
 	const taken = new Set(columns.map(({ name }) => name));
 	return columns.map(({ name }) => {
@@ -77,8 +81,8 @@ function featureNames(columns: readonly FeatureColumn[]): string[] {
 }
 
 /**
- * With these XGBoost matches a data frame's categories by name, in whatever order it has them. Its Python package (3.2)
- * cuts names beyond ASCII at the wrong bytes, so a model with one goes by places alone.
+ * Returns the names that let XGBoost match a data frame's categories in any order. Its Python package (3.2)
+ * splits non-ASCII names at the wrong bytes, so a model with such a name uses only indices.
  */
 function categoryNames(columns: readonly FeatureColumn[]): object {
 	const lists = columns.map((column) => (column.kind === "category" ? column.values : []));
@@ -139,7 +143,7 @@ function valuesOf(nodes: readonly ListedNode[], output: number): object {
 	};
 }
 
-/** Where each part begins, and where the last one ends. */
+/** Returns the start offset of each part, followed by the end of the last. */
 function offsetsOf(sizes: readonly number[]): number[] {
 	const offsets = [0];
 	for (const size of sizes) offsets.push(offsets.at(-1)! + size);

@@ -13,13 +13,18 @@ import { type LeafSums, withValues } from "./leaves.ts";
 import type { Shape } from "./shape.ts";
 import { bestSplit } from "./splits.ts";
 
-/** Added to every curvature: as much as one record has at most. */
+/** Added to every curvature. It equals the maximum curvature of one record. */
 const REGULARIZATION = 1;
-/** In standard deviations of the noise: what is added to it for a split and for a leaf, and the records that a leaf needs. */
+/**
+ * The damping added to the curvature for a split and for a leaf, and the minimum number of records in a leaf.
+ * All three are in standard deviations of the noise.
+ */
 const SPLIT_DAMPING = 2;
 const LEAF_DAMPING = 6;
 const DROWNED_BELOW = 0.5;
-/** Splits are judged by weights, leaves by counts: about so much does a record weigh once the model fits. */
+/**
+ * The approximate weight of a record once the model fits. Splits are judged by weights, and leaves by counts.
+ */
 const RECORD_WEIGHT = 0.2;
 
 export function growthStep(table: Table, shape: Shape, state: TreeState): Step {
@@ -68,7 +73,7 @@ function measured(
 	return { isNew: false, best };
 }
 
-/** Splits the buds that gain most. The others may get their turn in a later stage. */
+/** Splits the buds with the highest gain. The others may be split in a later stage. */
 function branched(tree: Tree<Bud>, splits: number): Tree<Bud> {
 	const chosen = new Set(
 		leavesOf(tree)
@@ -106,8 +111,9 @@ function finished({ table, shape, sums: { grown, units }, sum, deviation }: Open
 }
 
 /**
- * Falls to zero where late trees would only fit single records. Not with noise, which damps the leaves already, nor
- * for many classes, which share each tree and need them all.
+ * Returns the step size. It decays to zero, because late trees would only fit individual records. There is no
+ * decay with noise, which already damps the leaves, or with multiple classes, which share each tree and need
+ * all of them.
  */
 function stepSizeAt({ spec: { training }, hasNoise, outputs }: Table, steps: number): number {
 	const remaining = hasNoise || outputs > 1 ? 1 : 1 - steps / training.rounds;

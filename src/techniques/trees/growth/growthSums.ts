@@ -16,7 +16,7 @@ export interface Histogram {
 }
 
 export interface MeasuredBud extends Bud {
-	/** None for a bud that an earlier round has measured. */
+	/** Empty for a bud that an earlier round has measured. */
 	readonly histograms: readonly Histogram[];
 }
 
@@ -77,7 +77,10 @@ export function growthSums(table: Table, shape: Shape, state: TreeState): Growth
 	};
 }
 
-/** Before the first tree every stage holds a root: the first trees are small, and no round goes without one. */
+/**
+ * Lays out the round's vector. Before the first tree, every stage holds a root, so the first trees are small
+ * and every round produces one.
+ */
 function laidOut({ outputs }: Table, shape: Shape, state: TreeState) {
 	const draw = drawsOf(state);
 	let length = 0;

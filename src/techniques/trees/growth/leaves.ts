@@ -15,12 +15,12 @@ export interface LeafRules {
 	readonly fewestRecords: number;
 }
 
-/** Where the curvature is near zero, as for a rare class, Newton's step would overshoot by far. */
+/** Caps the Newton step, which would overshoot badly when the curvature is near zero, as for a rare class. */
 const MAX_RATIO = 2;
 
 /**
- * Newton's step in each leaf. A side with too few records gets no value of its own: it is merged with the other side
- * if that is a leaf, and else takes the value of both sides together.
+ * Computes the Newton step for each leaf. A side with too few records gets no value of its own. It is merged
+ * with the other side if that is a leaf, and otherwise uses the combined value of both sides.
  */
 export function withValues(tree: Tree<LeafSums>, rules: LeafRules): Tree {
 	const whole = leafFor(tree, rules);

@@ -11,8 +11,9 @@ export interface SplitRules {
 }
 
 /**
- * @param histogram [cells, outputs + 1]: the sums of residuals, then the weight, to which a record adds at most 1
- * @returns undefined where no split gains anything
+ * @param histogram [cells, outputs + 1]: the sums of residuals, then the weight, to which a record adds at
+ *   most 1
+ * @returns undefined if no split has a positive gain
  */
 export function bestSplit(
 	column: Column,
@@ -35,7 +36,8 @@ export function bestSplit(
 		const left = new Float64Array(width);
 		for (let taken = 1; taken < order.length; taken++) {
 			add(left, order[taken - 1]!);
-			// Missing values against all others: the first order has tried that, with the sides that exports can write.
+			// The first order already tried missing values against all others, with the sides that exports can
+			// represent.
 			if (taken === 1 && order !== orders[0]) continue;
 			const rightWeight = total[outputs]! - left[outputs]!;
 			if (Math.min(left[outputs]!, rightWeight) < rules.leastWeight) continue;
@@ -61,7 +63,7 @@ export function bestSplit(
 	};
 }
 
-/** Missing values last, and first. */
+/** Returns the cell orders to try: with missing values last, and with them first. */
 function byValue({ cells }: Axis, mayBeMissing: boolean): number[][] {
 	const present = [...new Array(cells - 1).keys()];
 	return mayBeMissing

@@ -33,7 +33,7 @@ export interface Table {
 	readonly hasNoise: boolean;
 }
 
-/** A category's term has a contrast for each value, over all values: its cost grows with the square. */
+/** A categorical term has one contrast per value, each over all values, so its cost is quadratic. */
 const MAX_VALUES = 1000;
 const MAX_COLUMNS = 10_000;
 

@@ -20,7 +20,7 @@ export interface ColumnBins {
 	readonly shares: readonly number[];
 }
 
-/** One column of a term. Its bins are grouped into cells; those of an ordered column in ascending runs. */
+/** One column of a term. Its bins are grouped into cells, which are ascending runs for an ordered column. */
 export interface Axis {
 	readonly column: number;
 	readonly cells: number;
@@ -74,7 +74,7 @@ export function isBranch<End extends object>(tree: Tree<End>): tree is Branch<En
 	return "goesLeft" in tree;
 }
 
-/** How many of the ascending edges are at most the value. */
+/** Returns the number of ascending edges that are less than or equal to the value. */
 export function edgesUpTo(edges: ArrayLike<number>, value: number): number {
 	let low = 0;
 	for (let high = edges.length; low < high; ) {
@@ -103,7 +103,7 @@ export function leavesOf<End extends object>(tree: Tree<End>): End[] {
 	return isBranch(tree) ? [...leavesOf(tree.left), ...leavesOf(tree.right)] : [tree];
 }
 
-/** The same splits with something else in place of each leaf, visited from left to right. */
+/** Returns a tree with the same splits and each leaf replaced. Leaves are visited from left to right. */
 export function mapLeaves<End extends object, Other>(
 	tree: Tree<End>,
 	replace: (leaf: End) => Tree<Other>,

@@ -10,7 +10,10 @@ import type { TreeState } from "../state/treeState.ts";
 export const CALIBRATION_SIZE: StepSize = { length: 5, touched: 5 };
 /** The share of the job's rounds used for calibration. */
 const SHARE = 0.05;
-/** With fewer records for each standard deviation of a round's noise, the fit would be mostly noise. */
+/**
+ * The minimum number of records per standard deviation of a round's noise. Below it, the fit would be mostly
+ * noise.
+ */
 const MIN_SIGNAL_TO_NOISE = 100;
 /** The bound to which log-odds are clamped. */
 const MAX_SCORE = 4;

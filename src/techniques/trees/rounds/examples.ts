@@ -45,7 +45,7 @@ export class Examples {
 		return rows * (Uint16Array.BYTES_PER_ELEMENT * columns.length + Float64Array.BYTES_PER_ELEMENT * outputs);
 	}
 
-	/** @param sample places of the records that join the round; all by default */
+	/** @param sample the indices of the records in the round; all by default */
 	addTo(histograms: Float64Array, step: Step, state: TreeState, sample?: Int32Array): void {
 		this.#follow(step, state);
 		const { task, outputs, columns } = this.#table;
@@ -108,14 +108,14 @@ function differentiate(task: Task, { label, residual, curvature }: Example, spre
 		return;
 	}
 	applyLink(task, residual);
-	// With an output for each class, every mistake counts at two of them.
+	// With one output per class, every error is counted in two outputs.
 	const scale = task === "binary" ? 1 : Math.SQRT1_2;
 	for (let k = 0; k < residual.length; k++) {
 		const probability = residual[k]!;
 		residual[k] = scale * ((task === "binary" ? label : Number(label === k)) - probability);
 		curvature[k] = scale * NEWTON_FACTOR * probability * (1 - probability);
 	}
-	// p (1 - p) has its largest norm at three classes alike, a little above that at two.
+	// The norm of p (1 - p) peaks at three equally likely classes, slightly above its value for two.
 	const excess = Math.sqrt(sumOfSquares(curvature));
 	if (excess > 1) for (let k = 0; k < curvature.length; k++) curvature[k]! /= excess;
 }

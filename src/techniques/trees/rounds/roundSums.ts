@@ -14,9 +14,9 @@ import { evaluates, stepOf } from "./schedule.ts";
 import { METRIC_COUNT } from "./treePlan.ts";
 
 export class RoundSums {
-	/** Whether the round takes the training records: all but the final evaluation do. */
+	/** Whether the round uses the training records. Every round does except the final evaluation. */
 	readonly needsTraining: boolean;
-	/** Whether the round takes the held-out records. */
+	/** Whether the round uses the test set. */
 	readonly needsHeldOut: boolean;
 	readonly #state: TreeState;
 	readonly #step: Step;
@@ -32,7 +32,10 @@ export class RoundSums {
 		this.#histograms = new Float64Array(this.#step.histogramLength);
 	}
 
-	/** @param samplingRate with which each of them joins the round; 1 for records that were sampled already */
+	/**
+	 * @param samplingRate the probability that each record joins the round; 1 for records that are already
+	 *   sampled
+	 */
 	addTraining(examples: Examples, samplingRate: number): void {
 		const sample = samplingRate < 1 ? sampleRecords(examples.records, samplingRate) : undefined;
 		examples.addTo(this.#histograms, this.#step, this.#state, sample);

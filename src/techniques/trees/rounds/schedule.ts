@@ -14,7 +14,7 @@ import { isSearching, pairSearchSize, pairSearchStep, pairsSought } from "../ter
 import { PAIR_CELLS } from "../terms/terms.ts";
 import { CALIBRATION_SIZE, calibrationStep, isCalibrating } from "./calibration.ts";
 
-/** @param beacon of the job's start */
+/** @param beacon the beacon of the job's start */
 export function initialTreeState(table: Table, beacon: Uint8Array): TreeState {
 	return {
 		...unsurveyed(table),
@@ -38,7 +38,9 @@ export function stepOf(table: Table, state: TreeState): Step {
 	return isSearching(table, state) ? pairSearchStep(table, state) : cycleStep(table, state);
 }
 
-/** Holds for every step of the job: all its rounds have one length and one noise. */
+/**
+ * Returns a size bound for every step of the job, since all its rounds use the same vector length and noise.
+ */
 export function largestStep(table: Table): StepSize {
 	const { model } = table.spec;
 	const boosting =

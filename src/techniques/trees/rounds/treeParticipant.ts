@@ -19,7 +19,7 @@ export class TreeParticipant {
 		this.#heldOut = new Examples(table, heldOut);
 	}
 
-	/** As `RoundSums` has them, over a fresh sample. */
+	/** Returns the `RoundSums` values for a fresh sample. */
 	sums(round: number, state: TreeState): Float64Array {
 		const sums = new RoundSums(this.#table, round, state);
 		if (sums.needsTraining) sums.addTraining(this.#train, this.#table.spec.privacy.samplingRate);

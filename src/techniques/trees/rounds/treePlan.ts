@@ -32,7 +32,7 @@ import type { StepSize } from "../state/step.ts";
 
 export interface PartPlan {
 	readonly length: number;
-	/** Integer units of one record, or with unit client of one organization. */
+	/** The integer units per record, or per organization if the privacy unit is `client`. */
 	readonly scale: number;
 	/** L2, in integer units. */
 	readonly sensitivity: number;
@@ -62,7 +62,7 @@ const MAX_SCALE = 2 ** 16;
 /** The range of sigma that the proof for distributed noise and the sampler cover. */
 const MIN_SIGMA = 4;
 const MAX_SIGMA = 2 ** 22;
-/** Far more than floating point adds to a record's length, and to the rounding of a coordinate. */
+/** Generous margins for floating-point error in a record's norm and in the rounding of a coordinate. */
 const LENGTH_MARGIN = 1 + 2 ** -20;
 const ROUNDING_MARGIN = 1 + 2 ** -4;
 
@@ -97,7 +97,10 @@ function evaluationsOf({ training }: ResolvedTreeJob): number {
 	return Math.ceil(training.rounds / training.evaluateEveryRounds);
 }
 
-/** Training and held-out records are disjoint, so each part has the whole epsilon; an organization is in both. */
+/**
+ * The training and test sets are disjoint, so each gets the whole epsilon. An organization, however, is in
+ * both.
+ */
 function multipliersOf(spec: ResolvedTreeJob): readonly [step: number, evaluation: number] {
 	const { privacy, training } = spec;
 	if (privacy.mechanism === "none") return [0, 0];

@@ -49,7 +49,10 @@ export class Contributor {
 			: [];
 	}
 
-	/** Before noise. @param sums of `RoundSums` */
+	/**
+	 * Encodes the sums as integers, before noise is added.
+	 * @param sums from `RoundSums`
+	 */
 	integers(round: number, sums: Float64Array): Int32Array {
 		const { evaluation, step } = this.#plan;
 		const integers = new Int32Array(METRIC_COUNT + step.length);
@@ -60,8 +63,8 @@ export class Contributor {
 	}
 
 	/**
-	 * @param sums of `RoundSums`
-	 * @param words of the system CSPRNG, unless a test passes a named seeded source
+	 * @param sums from `RoundSums`
+	 * @param words the system CSPRNG, unless a test passes a named seeded source
 	 */
 	contribute(round: number, sums: Float64Array, words?: FillWords): LocalContribution {
 		const { training, privacy } = this.#table.spec;
@@ -97,7 +100,10 @@ export class Contributor {
 	}
 }
 
-/** The same bytes at every participant. The metrics are of the model that the round started from. */
+/**
+ * Applies a round's sum. The result is byte-identical at every participant. Its metrics describe the model
+ * that the round started from.
+ */
 export function applySum(
 	table: Table,
 	plan: TreePlan,
@@ -132,8 +138,8 @@ function curvePoint(
 		const sums = { loss, score, count, noiseVariance: noise * noise };
 		return metricsOf(sums, maxErrorOf(task, spec.data.description));
 	}
-	// Metrics are part of certified results, so a job that an older version started keeps their form.
-	// Noise can make the count of a tiny federation useless: then there is nothing to report.
+	// Metrics are part of certified results, so a job that an older version started keeps their format.
+	// Noise can make a tiny federation's count meaningless, in which case nothing is reported.
 	if (count <= noise) return {};
 	const mean = { loss: Math.max(0, (LOSS_BOUND * loss) / count) };
 	const ratio = Math.max(0, Math.min(1, score / count));

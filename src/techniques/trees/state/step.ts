@@ -24,15 +24,15 @@ export interface Example {
 export interface Step {
 	/** The bin edges of each column. */
 	readonly edges: readonly (readonly number[])[];
-	/** Values in all histograms together. */
+	/** The total number of values in all histograms. */
 	readonly histogramLength: number;
-	/** Adds a record to the histograms, in values that {@link onGrid} leaves as they are. */
+	/** Adds a record to the histograms. The added values must be unchanged by {@link onGrid}. */
 	add(histograms: Float64Array, example: Example): void;
 	/** A linear function of the histograms. In a job with noise one record moves it by at most 1 in L2 norm. */
 	vector(histograms: Float64Array): Float64Array;
 	/**
-	 * @param sum of the survivors' vectors
-	 * @param deviation standard deviation of the noise on each coordinate of it
+	 * @param sum the sum of the survivors' vectors
+	 * @param deviation the standard deviation of the noise on each of its coordinates
 	 */
 	next(sum: Float64Array, deviation: number): TreeState;
 }
@@ -82,7 +82,10 @@ export function drawsOf({ seed, steps }: TreeState): Draw {
 	return uniformIntegers({ jobId: "trees", round: steps, beacon: seed });
 }
 
-/** One integer from each of `count` equal stretches of [0, below), ascending; all of them where there are no more. */
+/**
+ * Draws one integer from each of `count` equal strata of [0, below), in ascending order. Returns all integers
+ * if there are at most `count`.
+ */
 export function stratified(draw: Draw, count: number, below: number): number[] {
 	if (below <= count) return Array.from({ length: below }, (_, place) => place);
 	const startOf = (stretch: number) => Math.floor((stretch * below) / count);

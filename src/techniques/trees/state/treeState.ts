@@ -41,7 +41,7 @@ export interface MovingTerm extends Term {
 
 /** A leaf of a tree that is still growing. */
 export interface Bud {
-	/** No round has measured it yet. */
+	/** Whether no round has measured this bud yet. */
 	readonly isNew: boolean;
 	readonly best?: Candidate | undefined;
 }
@@ -58,7 +58,7 @@ export interface TreeState {
 	readonly output: { readonly centre: number; readonly spread: number };
 	/** A round's record count divided by the standard deviation of its noise; 0 without noise. */
 	readonly signalToNoise: number;
-	/** Explainable boosting; the first has no axis and is the intercept. */
+	/** The terms of explainable boosting. The first has no axis and is the intercept. */
 	readonly terms: readonly MovingTerm[];
 	/** Moving average, for one output. */
 	readonly squaredGradient: number;
@@ -67,7 +67,7 @@ export interface TreeState {
 	/** The finished trees. They stay encoded, because a round needs only the newest. */
 	readonly trees: readonly Uint8Array[];
 	readonly leafValues: number;
-	/** One after each stage, the youngest first. */
+	/** The trees under construction, one after each stage, youngest first. */
 	readonly growing: readonly Tree<Bud>[];
 }
 
@@ -128,7 +128,7 @@ export function decodeTreeState(encoded: Uint8Array): TreeState {
 	return decoded(stateSchema, encoded);
 }
 
-/** A pass asks for every tree with every block of records. */
+/** Caches decoded trees, because a pass needs every tree for every block of records. */
 const decodedTrees = new WeakMap<Uint8Array, Tree>();
 
 /** @throws AlthingError `training.bad_state` */
@@ -156,7 +156,10 @@ export function withTree(state: TreeState, tree: Tree): TreeState {
 	return { ...state, leafValues, trees: [...state.trees, encodeCanonical(tree as never)] };
 }
 
-/** The model after any round; a regression's in the unit of its label. @throws AlthingError `training.bad_state` */
+/**
+ * Returns the model after any round. A regression model predicts in the label's unit.
+ * @throws AlthingError `training.bad_state`
+ */
 export function modelIn(encoded: Uint8Array, spec: ResolvedTreeJob): TreeModel {
 	const {
 		bins,

@@ -13,12 +13,15 @@ export interface ContrastSums extends Omit<Step, "next"> {
 	parts(vector: Float64Array): Float64Array[];
 }
 
-/** Keeps what a record adds to a histogram small enough for exact sums, even where no contrast reaches it. */
+/**
+ * Keeps a record's contribution to a histogram small enough for exact sums, even if no contrast covers it.
+ */
 const MIN_SQUARED_REACH = 1 / 64;
 
 /**
- * A record adds the outer product of its residual and of its values in all contrasts. The length of that is the product
- * of their lengths, and is clipped as a whole: typical records lose less than a bound for each column would take.
+ * A record adds the outer product of its residual and its values in all contrasts. The norm of that product
+ * is the product of the two norms, and it is clipped as a whole. Typical records lose less this way than
+ * under a per-column bound.
  */
 export function contrastSums(
 	{ spec, outputs }: Table,

@@ -9,13 +9,13 @@ import { type Draw, startsOf, stratified, sumOf } from "../state/step.ts";
 
 export interface Contrasts {
 	readonly axes: readonly Axis[];
-	/** Each has a value for each cell. */
+	/** The contrasts, each with one value per cell. */
 	readonly values: readonly Float64Array[];
 	/** The share of the training records in each cell, assuming independent columns. */
 	readonly shares: Float64Array;
 }
 
-/** The total itself, which moves the intercept. */
+/** The contrast for the total, which moves the intercept. */
 export const CONSTANT: Contrasts = { axes: [], values: [Float64Array.of(1)], shares: Float64Array.of(1) };
 
 /**
@@ -47,7 +47,10 @@ export function contrastsOf(
 	return { axes, values, shares };
 }
 
-/** Most contrasts along each column, where its axis has at most `cells` cells and one for the rest. */
+/**
+ * Returns the maximum number of contrasts per column, if its axis has at most `cells` cells plus one for the
+ * rest.
+ */
 export function maxContrasts({ columns }: Table, splits: number, cells = Infinity): number[] {
 	return columns.map((column) => {
 		const own = Math.min(column.bins - 1, cells);
@@ -55,7 +58,9 @@ export function maxContrasts({ columns }: Table, splits: number, cells = Infinit
 	});
 }
 
-/** Doubled, so that an even split has a mean square of 1. */
+/**
+ * Returns the contrasts of an ordered column. They are doubled, so that an even split has a mean square of 1.
+ */
 function orderedSplits(shares: readonly number[], splits: number, draw: Draw): number[][] {
 	const missing = shares.length - 1;
 	const below = startsOf(shares);
@@ -86,7 +91,10 @@ export function squaredReach({ values, shares }: Contrasts): Float64Array {
 	return reach;
 }
 
-/** Scaled so that an average record adds a vector of length 1 to all of them. @param weights of each in the budget */
+/**
+ * Scales the contrasts so that an average record adds a vector of norm 1 across all of them.
+ * @param weights each term's weight in the budget
+ */
 export function normalized(all: readonly Contrasts[], weights: readonly number[]): Contrasts[] {
 	const meanReach = (one: Contrasts) =>
 		sumOf(squaredReach(one).map((reach, cell) => reach * one.shares[cell]!));

@@ -22,7 +22,7 @@ const EVEN_SHARE = 0.25;
 const INTERCEPT_SHARE = 0.02;
 /** The length of a step at learning rate 1, in log-odds or in spreads of the label. */
 const STEP_LENGTH = { binary: 8, multiclass: 8, regression: 2 };
-/** How much the variance of all rounds' noise counts beside the squared gradient. */
+/** The weight of all rounds' noise variance relative to the squared gradient. */
 const NOISE_DAMPING = 3;
 
 export function cycleSize(table: Table): StepSize {
@@ -61,7 +61,9 @@ export function cycleStep(table: Table, state: TreeState): Step {
 	};
 }
 
-/** Terms that have turned out to matter get more of the budget; the others then collect less noise. */
+/**
+ * Gives more of the budget to terms that have proved important. The other terms then accumulate less noise.
+ */
 function weightsOf([, ...terms]: readonly MovingTerm[], { bins }: TreeState): number[] {
 	const strengths = terms.map((term) => strengthOf(term, bins));
 	const mean = sumOf(strengths) / strengths.length;
@@ -72,9 +74,9 @@ function weightsOf([, ...terms]: readonly MovingTerm[], { bins }: TreeState): nu
 }
 
 /**
- * Steps are divided by the length of recent gradients, so that no number of records and no correlation between columns
- * makes them diverge. They shrink further with the noise, of which a model then collects the same at every epsilon,
- * and over the second half of the rounds.
+ * Returns the step size. Steps are divided by the norm of recent gradients, so they cannot diverge for any
+ * number of records or correlation between columns. They also shrink as the noise grows, so that a model
+ * accumulates the same noise at every epsilon, and they decay over the second half of the rounds.
  */
 function stepSize({ spec, task }: Table, steps: number, squaredGradient: number, variance: number): number {
 	const { rounds, learningRate } = spec.training;

@@ -13,11 +13,16 @@ import { flatTerm, strengthOf, termsOf } from "./terms.ts";
 /** Candidate pairs are formed from this many of the strongest columns. */
 const CANDIDATE_COLUMNS = 24;
 const CELLS = 3;
-/** Shares of the job's rounds: before the search, and with noise for it. */
+/**
+ * The fractions of the job's rounds that precede the search and, in a job with noise, that the search uses.
+ */
 const BEFORE = 0.35;
 const SEARCH_SHARE = 0.08;
 const FEWEST_JOB_ROUNDS = 10;
-/** With fewer records for each standard deviation of a round's noise, no pair would stand out: the rounds go to cycles. */
+/**
+ * The minimum number of records per standard deviation of a round's noise. Below it no pair would stand out,
+ * so the rounds are used for cycles.
+ */
 const MIN_SIGNAL_TO_NOISE = 100;
 /** Noise alone lets a pair through with a probability of exp(-5) at most. */
 const SIGNIFICANCE = 5;
@@ -85,7 +90,10 @@ export function pairSearchStep(table: Table, state: TreeState): Step {
 	};
 }
 
-/** The squared length of the sums, less what noise alone may give them (Laurent and Massart 2000, lemma 1). */
+/**
+ * Returns the squared norm of the sums, minus a bound on the part that noise alone may explain (Laurent and
+ * Massart 2000, lemma 1).
+ */
 function beyondNoise(sums: Float64Array, variance: number): number {
 	return (
 		sumOfSquares(sums) -

@@ -5,7 +5,7 @@ import type { ColumnBins, Term } from "../model/treeModel.ts";
 import { sumOfSquares } from "../state/step.ts";
 import type { MovingTerm, TreeState } from "../state/treeState.ts";
 
-/** Along each column of a pair, beside the cell for the rest. */
+/** The number of cells along each column of a pair, excluding the cell for the rest. */
 export const PAIR_CELLS = 16;
 
 /**
@@ -24,7 +24,9 @@ export function flatTerm(
 	return { axes, scores: new Float64Array(length), velocity: new Float64Array(length) };
 }
 
-/** The intercept, then one for each column, then pairs. They begin flat when the bins are known. */
+/**
+ * Returns the terms: the intercept, one per column, then the pairs. They start flat once the bins are known.
+ */
 export function termsOf(table: Table, { terms, bins }: TreeState): readonly MovingTerm[] {
 	if (terms.length > 0) return terms;
 	return [[], ...bins.map((_, column) => [column]), ...table.namedPairs].map((columns) =>

@@ -30,9 +30,9 @@ export function publicationsIn(state: Uint8Array): Uint8Array[] {
 }
 
 /**
- * The state with what a round's survivors showed.
- * @throws AlthingError `vertical.misaligned`, `vertical.bad_publication`, `vertical.too_few_parts` where the last
- *   round leaves the trees of fewer than two organizations
+ * Returns the state with the survivors' publications added.
+ * @throws AlthingError `vertical.misaligned`, `vertical.bad_publication`, or `vertical.too_few_parts` if the
+ *   last round ends with trees from fewer than two organizations
  */
 export function nextState(
 	spec: VerticalTreesJob,
@@ -57,7 +57,9 @@ export function nextState(
 	return encodeCanonical(publications);
 }
 
-/** The model so far, without the labels; undefined until the label holder has shown them. */
+/**
+ * Returns the model so far, without the labels. It is undefined until the label holder has published them.
+ */
 export function modelIn(
 	spec: VerticalTreesJob,
 	plan: VerticalTreesPlan,

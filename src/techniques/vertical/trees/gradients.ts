@@ -8,7 +8,7 @@ const RESIDUAL_UNITS = 512;
 const CURVATURE_UNITS = 192;
 const COUNT_UNITS = 128;
 
-/** L2, of all sums of a leaf. */
+/** The L2 sensitivity of all sums of a leaf. */
 export const LEAF_SENSITIVITY = Math.ceil(Math.hypot(RESIDUAL_UNITS, CURVATURE_UNITS, COUNT_UNITS));
 /**
  * The sensitivity of a split's gain: one side's norm moves by a record's residuals, and the gain is rounded.
@@ -21,7 +21,7 @@ export const MAX_STEP = 3;
 export interface Targets {
 	/** Each record's index in the list of classes. */
 	readonly labels: Uint8Array;
-	/** Chance that a label was replaced by a uniform class; 0 for true labels. */
+	/** The probability that a label was replaced by a uniformly random class; 0 for true labels. */
 	readonly noiseProbability: number;
 	/** One for each output. */
 	readonly intercept: readonly number[];
@@ -32,7 +32,7 @@ export function sumsPerLeaf(outputs: number): number {
 	return 2 * outputs + 1;
 }
 
-/** Integer units of 1, such that the largest residuals and curvatures just reach their bounds. */
+/** Returns fixed-point scales at which the largest residuals and curvatures just reach their bounds. */
 function scalesOf({ intercept, noiseProbability }: Targets) {
 	const kept = 1 - noiseProbability;
 	const isBinary = intercept.length === 1;
@@ -43,8 +43,8 @@ function scalesOf({ intercept, noiseProbability }: Targets) {
 }
 
 /**
- * A residual is the label less what the model expects of it after randomization. Its mean is that of the true label's
- * residual, times the chance that a label is kept.
+ * Computes each record's gradients. A residual is the label minus its expected value under the model after
+ * randomization. Its mean is that of the true label's residual, times the probability that a label is kept.
  * @param scores [records, outputs]
  * @returns [records, {@link sumsPerLeaf}]
  */
@@ -82,14 +82,14 @@ function writeClipped(values: Float64Array, norm: number, into: Int16Array, offs
 	for (let k = 0; k < values.length; k++) into[offset + k] = Math.trunc(values[k]! * factor);
 }
 
-/** Estimated from a leaf's noised sums. */
+/** Estimates a leaf's number of records from its noised sums. */
 export function recordsIn(sums: Float64Array): number {
 	return Math.max(0, Math.round(sums.at(-1)! / COUNT_UNITS));
 }
 
 /**
- * A Newton step, damped by the noise on the sums and in the labels.
- * @param sigma of the noise on each sum, in integer units
+ * Computes a Newton step, damped to account for the noise in the sums and the labels.
+ * @param sigma the standard deviation of the noise on each sum, in integer units
  */
 export function leafFrom(sums: Float64Array, sigma: number, targets: Targets, learningRate: number): Leaf {
 	const { intercept, noiseProbability } = targets;

@@ -7,9 +7,12 @@ import { columnsOf } from "../../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { applyLink, type Leaf } from "../../trees/model/treeModel.ts";
 
-/** Over the codes of src/data/features/featureEncoder.ts. Without `below` and `equals` all values go right. */
+/**
+ * A split condition on the codes of src/data/features/featureEncoder.ts. Without `below` or `equals`, all
+ * values go right.
+ */
 export interface Condition {
-	/** Place in the organization's description. */
+	/** The column's index in the organization's schema. */
 	readonly column: number;
 	/** For an ordered column, codes below this go left. */
 	readonly below?: number | undefined;
@@ -34,7 +37,7 @@ export interface VerticalTreesModel {
 	/** The log-odds of the second of two classes, or a logit for each of more. */
 	readonly intercept: readonly number[];
 	readonly parts: readonly ModelPart[];
-	/** Organizations of the job whose trees did not arrive. */
+	/** The number of the job's organizations whose trees did not arrive. */
 	readonly absent: number;
 }
 
@@ -47,7 +50,10 @@ function goesLeft({ below, equals, missing }: Condition, code: number, isCategor
 	return below === undefined ? code === equals : Math.fround(code) < below;
 }
 
-/** Adds what a part says of each record to its scores. @param scores [rows, outputs] */
+/**
+ * Adds a part's prediction for each record to that record's scores.
+ * @param scores [rows, outputs]
+ */
 export function addPartScores(
 	{ description, trees }: ModelPart,
 	{ features, rows }: Codes,

@@ -24,17 +24,20 @@ export interface NoiseSizes {
 	readonly leafSigma: number;
 	/** The epsilon of the exponential mechanism at each node. */
 	readonly splitEpsilon: number;
-	/** Number of trees that both are sized for. */
+	/** The number of trees that the leaf noise and the split epsilon are calibrated for. */
 	readonly trees: number;
 }
 
 export interface TreeNoise {
 	readonly leafSigma: number;
-	/** Total-variation distance of each value drawn to its exact law. */
+	/** The total variation distance between each drawn value and its exact distribution. */
 	readonly samplerDistance: number;
-	/** @param gains whole numbers @returns the place of the chosen one */
+	/**
+	 * @param gains integers
+	 * @returns the index of the selected gain
+	 */
 	select(gains: Float64Array): number;
-	/** @param sums whole numbers */
+	/** @param sums integers */
 	noised(sums: Float64Array): Float64Array;
 }
 
@@ -55,7 +58,7 @@ export function noiseSizes(
 	};
 }
 
-/** @throws AlthingError `privacy.bad_sigma` for more noise than can be drawn */
+/** @throws AlthingError `privacy.bad_sigma` if the noise is too large to sample */
 export function treeNoise({ leafSigma, splitEpsilon, trees }: NoiseSizes, words: FillWords): TreeNoise {
 	const sampler = tableGaussian(leafSigma);
 	const request = { epsilon: splitEpsilon, sensitivity: GAIN_SENSITIVITY, monotone: false };

@@ -17,11 +17,14 @@ import { outputsOf, type VerticalTreesJob } from "./specification.ts";
 
 export interface VerticalTreesPlan {
 	readonly organizations: number;
-	/** Chance that a label is replaced by a uniform class. */
+	/** The probability that a label is replaced by a uniformly random class. */
 	readonly noiseProbability: number;
-	/** z of all trees of an organization without labels. */
+	/** The noise multiplier z for all trees of an organization without labels. */
 	readonly noiseMultiplier: number;
-	/** z of all trees of the label holder, which pays for the randomized labels too. */
+	/**
+	 * The noise multiplier z for all trees of the label holder, which is also charged for the randomized
+	 * labels.
+	 */
 	readonly labelHolderMultiplier: number;
 }
 

@@ -19,7 +19,10 @@ export interface Publication extends ModelPart {
 /** The maximum size of an organization's description, in the canonical encoding. */
 export const MAX_DESCRIPTION_BYTES = 2 ** 16;
 export const MAX_COLUMNS = 1000;
-/** Bounds on encoded sizes: of a leaf and a branch together without the leaf's values, and of a number. */
+/**
+ * Bounds on encoded sizes. The first covers a leaf and a branch together, without the leaf's values, and the
+ * second a number.
+ */
 const NODE_BYTES = 96;
 const NUMBER_BYTES = 9;
 const LENGTH_BYTES = 4;
@@ -42,8 +45,8 @@ export function framed(spec: VerticalTreesJob, publication: Uint8Array = new Uin
 }
 
 /**
- * @param frame of {@link frameBytes}, as the secure sum has checked
- * @returns no bytes where nothing is shown
+ * @param frame {@link frameBytes} long, as secure aggregation has checked
+ * @returns an empty array if nothing is published
  * @throws AlthingError `vertical.bad_publication`
  */
 export function unframed(frame: Uint8Array): Uint8Array {
@@ -57,7 +60,7 @@ export function encodePublication(publication: Publication): Uint8Array {
 	return encodeCanonical(publication as never);
 }
 
-/** @throws AlthingError `vertical.bad_publication` for anything that the job could not have made */
+/** @throws AlthingError `vertical.bad_publication` for anything that the job could not have produced */
 export function decodePublication({ data, model }: VerticalTreesJob, bytes: Uint8Array): Publication {
 	const isLabels = (labels: Uint8Array) =>
 		labels.length === data.records && labels.every((label) => label < data.classes.length);
@@ -80,7 +83,7 @@ export function decodePublication({ data, model }: VerticalTreesJob, bytes: Uint
 	}
 }
 
-/** Without listing them: a peer's description may count billions. */
+/** Counts columns without listing them, because a peer's schema may declare billions. */
 export function columnCount(features: Features): number {
 	return "count" in features ? features.count : columnsOf(features).length;
 }

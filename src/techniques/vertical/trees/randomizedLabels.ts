@@ -5,16 +5,19 @@
 import { runMechanism } from "../../../privacy/mechanisms/recording.ts";
 import type { RandomWords } from "../../../privacy/samplers/randomWords.ts";
 
-/** Probabilities are multiples of its inverse, so that they are drawn exactly. */
+/** Probabilities are multiples of 1 / GRID, so that they can be sampled exactly. */
 const GRID = 2 ** 20;
 
-/** The chance of replacing a label by a uniform class that makes it epsilon-DP, rounded up. */
+/**
+ * Returns the probability, rounded up, with which a label must be replaced by a uniformly random class to be
+ * epsilon-DP.
+ */
 export function noiseProbabilityFor(epsilon: number, classes: number): number {
 	return Math.ceil((GRID * classes) / (Math.expm1(epsilon) + classes)) / GRID;
 }
 
 /**
- * @param labels places in the list of classes
+ * @param labels indices into the list of classes
  * @param noiseProbability from {@link noiseProbabilityFor}
  */
 export function randomizedLabels(

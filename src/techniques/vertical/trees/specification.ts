@@ -88,12 +88,12 @@ export function requireConsistent(spec: VerticalTreesJob): VerticalTreesJob {
 	);
 }
 
-/** SHA-256 of the canonical encoding: what every organization signs for. */
+/** Returns the SHA-256 hash of the canonical encoding, which every organization signs. */
 export function verticalTreesHash(spec: VerticalTreesJob): Uint8Array {
 	return hashFields("althing/vertical-trees-job/1", encodeCanonical(spec as never));
 }
 
-/** Noise is drawn in one round, the next certifies that round, and the third shows the result. */
+/** One round draws the noise, the next certifies that round, and the third publishes the result. */
 export const ROUNDS_TO_PUBLISH = 3;
 
 /** The label holder publishes first, then the others. */
@@ -101,7 +101,9 @@ export function roundsOf({ training }: VerticalTreesJob): number {
 	return 2 * ROUNDS_TO_PUBLISH + training.spareRounds;
 }
 
-/** Scores of a record: the log-odds of the second of two classes, or a logit for each of more. */
+/**
+ * Returns the number of scores per record: one log-odds for two classes, and otherwise one logit per class.
+ */
 export function outputsOf(classes: readonly string[]): number {
 	return classes.length === 2 ? 1 : classes.length;
 }

@@ -20,7 +20,7 @@ const HALVINGS = 8;
 
 interface Candidate {
 	readonly condition: Condition;
-	/** The bins from `from` up to, but without, `to` go left. */
+	/** The bins in [from, to) go left. */
 	readonly from: number;
 	readonly to: number;
 }
@@ -52,7 +52,7 @@ function edgesOf(column: Exclude<FeatureColumn, { kind: "category" }>): number[]
 	);
 }
 
-/** @param codes of this column, by record */
+/** @param codes the column's code for each record */
 function binned(described: FeatureColumn, column: number, codes: Float32Array): BinnedColumn {
 	const mayBeMissing = described.kind === "category" || described.missing !== undefined;
 	const sides: Condition["missing"][] = mayBeMissing ? ["left", "right"] : ["right"];
@@ -138,7 +138,10 @@ export class CandidateSplits {
 		return sums;
 	}
 
-	/** A node's records on either side of a candidate. @param place among the {@link gains} */
+	/**
+	 * Splits a node's records by a candidate.
+	 * @param place the candidate's index in {@link gains}
+	 */
 	divide(rows: Int32Array, place: number): { condition: Condition; left: Int32Array; right: Int32Array } {
 		const { condition, from, to } = this.#candidates[place]!;
 		const { bins, missingBin } = this.#columns[condition.column]!;

@@ -41,7 +41,7 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 			// The intersection is revealed exactly.
 			isExact: true,
 			comparesKeys: true,
-			// A draw is kept, and later shown, only where its charge has become final.
+			// A draw is kept, and later published, only if its charge has become final.
 			showsContributions: true,
 			siteState: "if_certified",
 			recorded: { privacy, mechanism, model },
@@ -56,11 +56,11 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 	workerTasks: async () => (await import("./workerTasks.ts")).verticalTreesTasks,
 };
 
-/** A code as it was read, again in the common order, and its bin. */
+/** The bytes per cell: its code as read, a copy in the aligned order, and its bin. */
 const CELL_BYTES = 18;
 /** For each record and class: scores, gradients, and lists of the records in nodes. */
 const BOOSTING_BYTES = 32;
-/** As it arrives, in the state before a round, and in the one after. */
+/** A frame is held on arrival, in the state before a round, and in the state after it. */
 const FRAME_COPIES = 3;
 
 function jobPlan(spec: VerticalTreesJob, who: Participation, plan: VerticalTreesPlan): SumPlan {

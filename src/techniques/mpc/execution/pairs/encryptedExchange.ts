@@ -18,7 +18,7 @@ import { layoutOf, type Pass, type ProductGroup, type SlotIndices } from "./slot
 
 const [MULTIPLIER, HOLDER] = [0, 1];
 const NOTHING = new Uint8Array();
-/** In a message of 10 to 13 MB. */
+/** The batch sizes, chosen for messages of 10 to 13 MB. */
 const [VECTORS_AT_ONCE, REPLIES_AT_ONCE] = [8, 8];
 
 /** Products that are packed together, with this party's additive shares of their factors. */

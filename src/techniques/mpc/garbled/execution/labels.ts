@@ -10,7 +10,7 @@ export interface Numbered {
 	readonly first: number;
 }
 
-/** Two hashes a lane: that of the label for 0, then that for 1. */
+/** Returns two hashes per lane: that of the 0 label, then that of the 1 label. */
 export function hashesOf(
 	hash: LabelHash,
 	zeros: Uint8Array,

@@ -37,7 +37,10 @@ export interface HeldNumbers {
 	readonly name: string;
 	readonly lanes: number;
 	readonly bits: number;
-	/** First lane among all inputs': the first bit of all numbers, then the second one of all, and so on. */
+	/**
+	 * The index of the first lane among all input lanes. Lanes hold the first bit of every number, then the
+	 * second bit, and so on.
+	 */
 	readonly first: number;
 	/** Lanes of all bits. */
 	readonly count: number;

@@ -84,7 +84,10 @@ export function* garbleForOne(
 	return { outputs, common: sha256(...transcript) };
 }
 
-/** @param context as for {@link garbleForOne} @throws AlthingError `mpc.*` */
+/**
+ * @param context see {@link garbleForOne}
+ * @throws AlthingError `mpc.*`
+ */
 export function* evaluateFromOne(
 	written: WrittenCircuit,
 	context: Uint8Array,
@@ -122,7 +125,7 @@ function numbersByParty(written: WrittenCircuit): readonly [HeldNumbers[], HeldN
 	];
 }
 
-/** @param labels of all these numbers' lanes, in order */
+/** @param labels the labels of all these numbers' lanes, in order */
 function setInputs(
 	{ inputs }: Garbling | Evaluation,
 	numbers: readonly HeldNumbers[],

@@ -58,6 +58,6 @@ function comparedNumber(choice: Choice, records: QueryRecords): number {
 	const sums = localGroups(records, choice, { column, bounds, ...rangeOf(compared) });
 	const count = sums.records[0] as number;
 	const deviations = (sums.deviations[0] as number) + (sums.deviationsRest[0] as number) / FINE_STEPS;
-	// Far coarser than the error of the sum, so that equal means tie.
+	// The grid is far coarser than the sum's error, so that equal means tie.
 	return count < minimumRecords ? 0 : 1 + Math.round((1 + deviations / count / STEPS) * 2 ** 30);
 }

@@ -52,7 +52,10 @@ export function capOf({ maximumRecordsPerSite }: Pick<GroupLimits, "maximumRecor
 
 /** The fixed-point scale of a deviation. Sums are integers in these steps. */
 export const STEPS = 2 ** 20;
-/** Parts of a step. Exact jobs also add up what rounding to steps left over, in these. */
+/**
+ * The number of subdivisions of a step. Exact jobs also sum, in these units, the remainders from rounding to
+ * steps.
+ */
 export const FINE_STEPS = 2 ** 22;
 
 /** How a value becomes a deviation in [-1, 1]. */
@@ -65,7 +68,7 @@ export interface Measure {
 
 /** A value as a deviation in [-1, 1]. Sensitivities rest on this range. */
 export function deviationOf(value: number, { bounds, centre, halfWidth }: Omit<Measure, "column">): number {
-	// The centre of very narrow bounds is rounded, up to a whole width away from one of them.
+	// With very narrow bounds, rounding can move the center up to a whole width away from one of them.
 	return clamp((clamp(value, bounds) - centre) / halfWidth, [-1, 1]);
 }
 

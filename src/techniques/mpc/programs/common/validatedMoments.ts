@@ -19,7 +19,10 @@ import type { StageCircuit } from "../../stageCircuit.ts";
 /** Bits of one organization's largest moment. A double holds it with a rounding error below one unit. */
 const MOMENT_BITS = 50;
 
-/** The bits behind the point of sums and products. The number is even, so that scaling by powers of four ignores it. */
+/**
+ * Returns the fractional bits of sums and products. The number is even, so that scaling by powers of four
+ * ignores it.
+ */
 export function momentBits(recordsPerSite: number): number {
 	return 2 * Math.floor((MOMENT_BITS - Math.ceil(Math.log2(recordsPerSite))) / 2);
 }

@@ -31,7 +31,7 @@ export interface ColumnSums {
 	readonly error: Numbers;
 }
 
-/** Rounds: those of a quotient, and 4. */
+/** Rounds: those of a quotient, plus 4. */
 export function sumColumns(circuit: StageCircuit, columns: number, limits: GroupLimits): ColumnSums {
 	if (circuit.joinedRecords !== undefined) {
 		const moments = joinedMoments(circuit, columns, circuit.joinedRecords, limits.minimumRecords);

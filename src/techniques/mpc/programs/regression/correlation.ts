@@ -32,7 +32,7 @@ type Choice = z.infer<typeof schema>;
 
 const WORKING_BITS = 24;
 const OPENED_BITS = 14;
-/** A sum of squares of this many times its error leaves three decimals of a correlation. */
+/** A sum of squares that is this many times its error gives a correlation to three decimals. */
 const MIN_PRECISE = 2048;
 /** Standard deviations of its noise that a variance needs for the delta method to hold. */
 const MIN_DEVIATIONS = 5;

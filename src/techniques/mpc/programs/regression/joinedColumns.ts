@@ -47,7 +47,8 @@ export function joinedMoments(
 	circuit.output("hasGaps", sumOf(bits("hasGaps")).times(enough).vector);
 	const shape = { rows: columns, inner: count, columns };
 	const products = byColumns.matrixTimes(transposed(byColumns, count), shape, 2 * JOINED_BITS);
-	// The values of a column that several organizations claim may leave [-1, 1]. All moments are 0 then.
+	// The values of a column that several organizations claim may fall outside [-1, 1]. In that case all
+	// moments are 0.
 	const ifFit = (moments: Numbers) => moments.times(enough).within(-count, count);
 	return {
 		records: enough.scaled(BigInt(count)),

@@ -13,9 +13,9 @@ export interface Regression {
 	readonly ridge: number;
 }
 
-/** Bits behind the point of the opened solution. */
+/** The fractional bits of the opened solution. */
 export const SOLUTION_BITS = 28;
-/** Bits behind the point of the opened sums. The number is even, as that of the moments is. */
+/** The fractional bits of the opened sums. The number is even, as it is for the moments. */
 export const SUM_BITS = 50;
 /** Above this variance inflation factor, the solver's damping changes a standard error by 1 % or more. */
 const MAX_INFLATION = 100_000;

@@ -41,7 +41,7 @@ type Choice = z.infer<typeof schema>;
 /** The branching factor of the search. The grid has PART^2 cells. */
 const PART = 64;
 const CELLS = PART * PART;
-/** Cells between the outermost quantiles, below which the result warns. */
+/** The result carries a warning if the outermost quantiles are fewer than this many cells apart. */
 const MIN_SPAN = 16;
 /** Fractions are rounded down to this many bits, so that an exact rank is still reached. */
 const FRACTION_BITS = 20;
@@ -133,7 +133,8 @@ function openTree(circuit: StageCircuit): void {
 /** Rounds: two comparisons, one after the other, and 3. */
 function openCells(circuit: StageCircuit, choice: Choice): void {
 	const { fractions, minimumRecords } = choice;
-	// Counts of cells, and not cumulative ones: the search below selects one part only if these never decrease.
+	// Share per-cell counts, because the search below selects a single part only if the cumulative counts never
+	// decrease.
 	const counts = sumOfCounts(circuit, "counts", CELLS, capOf(choice));
 	const upTo = prefixSums(counts, CELLS).within(0, Number(counts.range.largest));
 	const all = upTo.at([CELLS - 1]);

@@ -20,7 +20,7 @@ export const sum: Program<z.infer<typeof schema>> = {
 	schema,
 	field: "p127",
 	stages: (choice) => [(circuit) => openGroups(circuit, 1, ["deviations"], choice)],
-	// Deviations from 0: one record moves the sum by its largest value at most.
+	// Use deviations from 0, so that one record moves the sum by at most its largest value.
 	inputs: (choice, records) => ({
 		...localGroups(records, choice, { ...choice, centre: 0, halfWidth: sumScale(choice) }),
 	}),

@@ -29,7 +29,7 @@ import {
 
 /** Noise is added to integers, so one record counts as this many units. */
 const UNITS = 1024;
-/** With fewer, the log-rank test of a small subset loses its second digit. */
+/** With fewer bits, the log-rank test of a small subset loses its second digit. */
 const MIN_SURPLUS_BITS = 5;
 
 export const survival: Program<SurvivalChoice> = {

@@ -44,7 +44,7 @@ export function openCurves(circuit: StageCircuit, choice: SurvivalChoice): void 
 	const [upper, lower] = [curvesAmong(atRisk), curvesAmong(counts(atRisk.minus(inside)))];
 	const entering = atRisk.at(atPoints((point) => Math.max(0, (point - 1) * parts + 1)));
 	const shown = isAtLeast(entering, [BigInt(choice.minimumRecords)]);
-	// One more than the curve: 0 says that it is hidden.
+	// Add 1 to the curve, so that 0 marks a hidden value.
 	circuit.output("survival", nearest(upper.plus(1).times(shown), CURVE_BITS).vector);
 	const threshold = BigInt(Math.round(MAX_AMBIGUITY * 2 ** WORKING_BITS));
 	const ambiguous = isAtLeast(upper.minus(lower), [threshold]).times(shown).sum();
@@ -52,14 +52,15 @@ export function openCurves(circuit: StageCircuit, choice: SurvivalChoice): void 
 	if (groups === 2) openLogRank(circuit, events, atRisk, choice.minimumRecords);
 }
 
-/** The bits behind the point of the log-rank test's surplus of events, for this many records of all organizations. */
+/** Returns the fractional bits of the log-rank test's excess events, given the total number of records. */
 export function surplusBits(records: number): number {
 	return Math.min(WORKING_BITS, Math.floor(SQUARE_BITS / 2 - Math.log2(2 * records)));
 }
 
 /**
- * The log-rank test (Mantel 1966): how far the first group's events are from those expected, sum d n1 / n over all
- * intervals, in standard deviations, the root of the sum of d (n1 / n) (1 - n1 / n) (n - d) / (n - 1).
+ * The log-rank test (Mantel 1966). It compares the first group's events with their expected number, the sum
+ * of d n1 / n over all intervals. The difference is measured in standard deviations, where the variance is
+ * the sum of d (n1 / n) (1 - n1 / n) (n - d) / (n - 1).
  */
 function openLogRank(circuit: StageCircuit, events: Numbers, atRisk: Numbers, minimumRecords: number): void {
 	const intervals = events.length / 2;
@@ -71,7 +72,7 @@ function openLogRank(circuit: StageCircuit, events: Numbers, atRisk: Numbers, mi
 	const others = allAtRisk.minus(isAtLeast(allAtRisk, [1n])).within(0, most);
 
 	const share = quotient(ownAtRisk, allAtRisk, WORKING_BITS, 1);
-	// At most 1 where there are events; without events it may be 2, and does not count.
+	// The correction is at most 1 in intervals with events. Elsewhere it may be 2, but has no effect.
 	const correction = quotient(allAtRisk.minus(allEvents), others, WORKING_BITS - 1, 2);
 	const spread = share
 		.times(share.negated().plus(1), WORKING_BITS, 1)

@@ -26,7 +26,7 @@ export function gridOf(choice: SurvivalChoice, isNoised: boolean): TimeGrid {
 	const most = isNoised
 		? 1
 		: Math.max(1, Math.floor(WANTED_CELLS / groupsOf(choice).length / Math.max(1, steps)));
-	// Whole-numbered times then fall on the grid, where the order of events and censorings is known.
+	// Integer times then fall on the grid, where the order of events and censorings is known.
 	const parts = Number.isInteger(step) && most >= step ? most - (most % step) : most;
 	return { points: steps + 1, parts, cells: steps * parts + 1 };
 }

@@ -5,7 +5,10 @@ import { MAX_AMBIGUITY } from "./survivalCircuit.ts";
 
 /** The share of those at risk whose events may fall into one cell. Tying that many moves z by about 0.06. */
 const MAX_TIED_SHARE = 0.2;
-/** The least fall of a curve that counts, so that the last few records of a curve do not. */
+/**
+ * The smallest drop in a curve that counts. It keeps the last few records of a curve from triggering the
+ * warning.
+ */
 const MIN_FALL = 0.1;
 
 /**

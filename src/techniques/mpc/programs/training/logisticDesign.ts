@@ -11,7 +11,7 @@ import { FINE_BITS, type FineRows } from "./logisticRows.ts";
 
 /** Every column counts as having a root mean square of 2^2 steps at least, which bounds its factor. */
 const MIN_SPREAD_BITS = 2;
-/** The most that a factor, times the root of the number of rows, can be. */
+/** An upper bound on a factor times the square root of the number of rows. */
 export const MAX_FACTOR = 2 ** (FINE_BITS - MIN_SPREAD_BITS);
 
 export interface Design {

@@ -76,9 +76,9 @@ const logisticSchema = z.strictObject(logisticKeys);
 export type LogisticChoice = z.infer<typeof logisticSchema>;
 
 /**
- * Whether a job takes `irls`: if it asks for it or needs it, or leaves the choice open and can afford it. This depends on
- * public sizes alone.
- * @param fits how many models the program would fit
+ * Whether a job uses `irls`. It does if it requests or needs that solver, or if it leaves the choice open and
+ * can afford it. This depends only on public sizes.
+ * @param fits the number of models that the program would fit
  * @throws AlthingError `job.invalid` for keys that the solver does not support
  */
 export function takesIrls(

@@ -14,17 +14,17 @@ import { PROBABILITY_BITS, preciseSigmoid, sigmoidRange } from "../../arithmetic
 import { type Design, MAX_FACTOR, standardized } from "./logisticDesign.ts";
 import type { LabeledRows } from "./logisticRows.ts";
 
-/** Bits behind the point of the fitted coefficients. */
+/** The fractional bits of the fitted coefficients. */
 export const COEFFICIENT_BITS = 16;
 const SCORE_BITS = 16;
 const WEIGHTED_BITS = 34;
 /** Bound on a coefficient of the standardized columns, roughly in log-odds per standard deviation. */
 const MAX_COEFFICIENT = 256;
-/** Scores may be about this large throughout, and single ones larger. */
+/** All scores may be about this large, and individual ones larger. */
 const MAX_TYPICAL_SCORE = 24;
 /** A fit has converged if its last step moved no score by more than this. The error left is about its square. */
 const MAX_LAST_CHANGE = 1 / 16;
-/** Keeps weights positive despite rounding, among 16 parties too. */
+/** Keeps weights positive despite rounding, even among 16 parties. */
 const MIN_WEIGHT = 2 ** -19;
 
 export interface NewtonFit {
@@ -36,7 +36,7 @@ export interface NewtonFit {
 	readonly factors: Numbers;
 }
 
-/** The most that a fitted model can give a row of features in [-1, 1]. */
+/** Returns the maximum score that a fitted model can give a row of features in [-1, 1]. */
 export function maxFittedScore(width: number): number {
 	return 2.5 * width * MAX_COEFFICIENT * MAX_FACTOR;
 }
@@ -70,7 +70,7 @@ interface State {
 }
 
 class NewtonSteps {
-	/** The most that the Euclidean length of all scores can be. */
+	/** An upper bound on the Euclidean norm of the score vector. */
 	readonly longestScores: number;
 	readonly #design: Design;
 	readonly #byRows: Numbers;
@@ -101,7 +101,7 @@ class NewtonSteps {
 		return { model: zeros(this.#width, this.#modelBits), scores: zeros(this.#targets.length, SCORE_BITS) };
 	}
 
-	/** @param isFirst all probabilities are 1/2 then */
+	/** @param isFirst whether this is the first step, in which all probabilities are 1/2 */
 	next(
 		{ model, scores }: State,
 		isFirst: boolean,

@@ -45,7 +45,7 @@ export function labeledRows(
 	};
 }
 
-/** The rows of both, under one another. */
+/** Stacks two sets of rows. */
 export function joinedRows(first: LabeledRows, second: LabeledRows): LabeledRows {
 	const joined = (part: keyof LabeledRows) => Numbers.join([first[part], second[part]]);
 	return { features: joined("features"), exists: joined("exists"), targets: joined("targets") };

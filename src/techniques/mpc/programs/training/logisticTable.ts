@@ -77,7 +77,10 @@ export function logisticTable(choice: LogisticChoice, opened: Opened, descriptio
 	};
 }
 
-/** Whether taking the classifier's coefficient for the log odds ratio would be off by a tenth of a standard error. */
+/**
+ * Whether reading the classifier's coefficient as the log odds ratio would be off by a tenth of a standard
+ * error.
+ */
 function misleads({ coefficient, logOddsRatio, logOddsRatioStandardError }: Row): boolean {
 	return (
 		logOddsRatio !== null && Math.abs(coefficient - logOddsRatio) > (logOddsRatioStandardError ?? 0) / 10
@@ -90,7 +93,7 @@ const OTHER_SCALE: AnswerWarning = {
 		"The fields coefficient and intercept are a classifier's weights for features scaled to [-1, 1], not log odds ratios. Read oddsRatio, logOddsRatio and baselineLogOdds instead.",
 };
 
-/** @param rows of all organizations, with padding */
+/** @param rows the total number of rows of all organizations, including padding */
 function maximumLikelihood(opened: Opened, names: readonly string[], rows: number): Estimates {
 	const values = numbersIn(opened, "estimates");
 	if (opened.outputs.hasEstimates![0] === 0n)

@@ -40,13 +40,13 @@ const FACTOR_BITS = 8;
 
 export interface TrainedModel {
 	readonly coefficients: Numbers;
-	/** Whether no step's model had scores that are too large. */
+	/** Whether the scores stayed within their bound in every step. */
 	readonly isBounded: Numbers;
 }
 
 /**
- * Rounds of a step: 13 with the narrow sigmoid and newton's solver, 12 with descent; 13 more with the wide one. Before the first one
- * newton's solver takes some 30.
+ * Rounds per step: with the narrow sigmoid, 13 for the Newton solver and 12 for gradient descent. The wide
+ * sigmoid adds 13. The Newton solver needs about 30 more before the first step.
  */
 export function trained(
 	circuit: StageCircuit,

@@ -306,7 +306,7 @@ function tested(circuit: StageCircuit, choice: Choice, hidden: Numbers, outputs:
 	};
 }
 
-/** A 1 at the end of each row. */
+/** Appends a 1 to each row. */
 function withConstant(matrix: Numbers, columns: number): Numbers {
 	const one = matrix.length;
 	const padded = Numbers.join([matrix, Numbers.constant(matrix.circuit, [1], matrix.fraction)]);

@@ -61,7 +61,7 @@ const schema = z
 type Choice = z.infer<typeof schema>;
 
 const WORKING_BITS = 16;
-/** Scores are opened to a sixty-fourth. */
+/** Scores are opened with a precision of 1/64. */
 const OPENED_BITS = 6;
 
 export const scoring: Program<Choice> = {

@@ -120,7 +120,7 @@ export function featureReader(
 	const columns = dataset.columns.length;
 	const encoded = new Float64Array(encoder.width);
 	return (row, into) => {
-		// A missing value without a substitute is not written: it must not keep the previous record's.
+		// The encoder skips a missing value that has no substitute, so clear the previous record's values first.
 		encoded.fill(0);
 		for (let column = 0; column < columns; column++)
 			encoder.write(column, dataset.features[row * columns + column]!, encoded);
@@ -237,7 +237,7 @@ export function sharedFeatures(
 	return Numbers.join(boundedInputs(circuit, name, lengthPerSite, { least: -unit, largest: unit }, bits));
 }
 
-/** @param width of a row of features, the 1 at its end included */
+/** @param width the length of a feature row, including the final 1 */
 export function sharedRows(
 	circuit: StageCircuit,
 	kind: "training" | "testing",
