@@ -20,7 +20,10 @@ export const PUBLIC_SIZE: DisclosedItem = {
 	assumes: [],
 };
 
-/** In place of {@link PUBLIC_SIZE} where the plan depends on the participants' sizes. Listing it makes them declare. */
+/**
+ * Replaces {@link PUBLIC_SIZE} if the plan depends on the participants' sizes. Listing it makes participants
+ * declare their sizes.
+ */
 export const DECLARED_SIZE: DisclosedItem = {
 	...PUBLIC_SIZE,
 	what: "the size of your dataset, which your acceptance declares so that the job has room for every record",
@@ -135,7 +138,10 @@ export function summedOver({ cohortSize }: { readonly cohortSize?: number | unde
 	return `summed over ${cohortSize === undefined ? "the participants" : "each cohort of participants"}`;
 }
 
-/** Follows a sum of counts without noise. A count is the same in every round, so an absence subtracts it. */
+/**
+ * A suffix for the description of a sum of counts without noise. An organization's count is the same in every
+ * round, so its absence from a round reveals the count by subtraction.
+ */
 export const OWN_COUNT = "; rounds with different participants can reveal one organization's own number";
 
 /**

@@ -7,7 +7,7 @@ import { z } from "zod";
 import type { OwnRecords, Unfit } from "../ownRecords.ts";
 import type { Participation } from "../participation.ts";
 
-/** Stands in for the participants' sizes where a job is planned without any, as by `althing job plan`. */
+/** The size assumed for participants when a job is planned without any, as in `althing job plan`. */
 const ASSUMED_SIZE = 1_000_000;
 
 /** The key `maximumRecordsPerSite`, where the default follows from the participants. */

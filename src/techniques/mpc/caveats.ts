@@ -9,9 +9,10 @@ import type { Measure } from "./programs/common/localMoments.ts";
 import type { MpcJob } from "./specification.ts";
 
 /**
- * A result with the bounds that its values were clamped to, as the answer to a query has them: one pair for a program
- * with the key `bounds`, and otherwise a pair for each column. A result over joined columns also states its sample.
- * @param schema undefined where each organization has columns of its own
+ * Adds to a result the bounds that its values were clamped to, as in a query's answer. A program with the key
+ * `bounds` gets one pair, and any other program a pair per column. A result over joined columns also states
+ * its sample.
+ * @param schema undefined if each organization has different columns
  */
 export function withCaveats(
 	result: object,

@@ -78,8 +78,10 @@ export type Instruction =
 	/** Public, uniformly random field elements, unpredictable until all inputs are shared. */
 	| { readonly op: "coins" }
 	/**
-	 * `from`, once the public vector `zeros` is 0 throughout. Otherwise the computation ends and names `party`.
-	 * @property bounds the check bounds every element of `from`, which then counts as validated (openingCheck.ts)
+	 * Yields `from` if the public vector `zeros` is all zeros. Otherwise the computation aborts and names
+	 * `party`.
+	 * @property bounds the check bounds every element of `from`, which then counts as validated
+	 *   (openingCheck.ts)
 	 */
 	| {
 			readonly op: "require";

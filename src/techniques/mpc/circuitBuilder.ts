@@ -24,7 +24,7 @@ import {
 	SIGNED_BITS,
 } from "./circuit.ts";
 
-/** Inputs are doubles, which hold integers up to this exactly. */
+/** Inputs are doubles, which represent integers exactly up to this value. */
 const WIDEST_RANGE = 2n ** 53n;
 
 /** The widest integers, sign included, that a mask of shared bits hides in p127 without wrapping around. */
@@ -131,7 +131,7 @@ export class CircuitBuilder {
 		return this.#add({ op: "sums", from: from.register, group }, from.length / group, from.isPublic);
 	}
 
-	/** @param shift bits of each product that are dropped */
+	/** @param shift the number of low bits dropped from each product */
 	multiply(a: Vector, b: Vector, shift = 0): Vector {
 		requireAlike(a, b);
 		if (shift > 0 && this.#makesIntegersOfBits) return this.truncate(this.multiply(a, b), shift);
@@ -165,9 +165,10 @@ export class CircuitBuilder {
 	}
 
 	/**
-	 * Truncation with a mask of shared bits: off by less than one unit among any number of parties, and for wider integers.
-	 * The carry of the mask's low bits rounds up or down. It costs 40 random bits more than an element has.
-	 * @param signedBits of the integers, at least `shift` and at most {@link WIDE_BITS}
+	 * Truncates with a mask of shared bits. The error is below one unit among any number of parties, and wider
+	 * integers are supported. The carry of the mask's low bits rounds up or down. Each element costs its own
+	 * width plus 40 in random bits.
+	 * @param signedBits the integers' width, at least `shift` and at most {@link WIDE_BITS}
 	 */
 	truncateByBits(from: Vector, shift: number, signedBits: number): Vector {
 		const count = signedBits + STATISTICAL_BITS;

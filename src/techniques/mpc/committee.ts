@@ -1,12 +1,13 @@
 /**
- * The committee that computes when there are too many participants for comparisons and fractions. All participants
- * share their inputs to it. It is large enough for an honest majority whoever is drawn, so a biased draw gains nothing.
+ * The committee that computes when there are too many participants for comparisons and fractions. All
+ * participants secret-share their inputs to it. It is large enough to have an honest majority in any draw, so
+ * biasing the draw gains nothing.
  */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 
-/** The smallest committee. Sizes are odd, since an even number withstands no more corrupt parties. */
+/** The minimum committee size. Sizes are odd, since one more party would tolerate no more corruptions. */
 const MIN_SIZE = 7;
 
 /**

@@ -67,7 +67,7 @@ export function programItems(
 	];
 }
 
-/** The error `mpc.many_records` (recordCaps.ts). */
+/** Describes what the error `mpc.many_records` reveals (recordCaps.ts). */
 function capItems(spec: MpcJob): DisclosedItem[] {
 	const caps = recordCaps(spec).map(({ records }) => records);
 	const limits = [

@@ -21,11 +21,11 @@ export interface RecordCap {
 	readonly records: number;
 }
 
-/** The most rows that one organization can share for a training. */
+/** The maximum number of rows that one organization can share for training. */
 export const MAX_SHARED_ROWS = 100_000;
 /** The maximum number of values that one organization can contribute to a garbled median. */
 export const MAX_MEDIAN_VALUES = 2 ** 16;
-/** Stands in for the participants' sizes where a program that shares rows is planned without any. */
+/** The number of rows assumed when a program that shares rows is planned without participants. */
 const ASSUMED_ROWS = 1000;
 
 /** The rows per organization that a circuit is sized for. A plan fills in an absent cap ({@link sizedJob}). */

@@ -4,7 +4,7 @@
 export interface Revealed {
 	/** Stable name in snake case, unique within the program. */
 	readonly id: string;
-	/** A noun phrase for the approver. */
+	/** A noun phrase that describes the output to the approver. */
 	readonly what: string;
 	/** Without noise, the output is withheld for fewer records than this. */
 	readonly minimumRecords?: number;

@@ -48,7 +48,7 @@ export class StageCircuit extends CircuitBuilder {
 		this.joinedRecords = joinedRecords;
 	}
 
-	/** Vectors that got noise in this stage. */
+	/** The vectors that were noised in this stage. */
 	get noisedVectors(): readonly NoisedVector[] {
 		return this.#noised;
 	}

@@ -12,7 +12,7 @@ interface Level {
 	readonly part: string;
 	/** Two unrelated people agree this well with probability 2^-bits. */
 	readonly bits: number;
-	/** The assumed probability that two records of one person agree this well, and no better. */
+	/** The assumed probability that two records of the same person agree at exactly this level. */
 	readonly chance: number;
 }
 
@@ -46,14 +46,17 @@ const LOCALITY = new Set(["street", "postcode", "city"]);
 
 /** A pass links a record to a stranger with probability at most 2^-MARGIN_BITS, if the weights hold. */
 const MARGIN_BITS = 10;
-/** Small datasets are often local, where names and places say less than their weights. */
+/**
+ * The minimum weight of a pass. Small datasets are often local, so names and places identify people less well
+ * than their weights suggest.
+ */
 const MIN_BITS = 23;
 /** A pass that would find a smaller share of the true pairs is not worth its keys. */
 const MIN_GAIN = 0.0002;
 /** Beyond this many agreement patterns, parts of names are not considered. */
 const MAX_PATTERNS = 2 ** 13;
 
-/** How well each field agrees. */
+/** An agreement pattern: how well each field agrees. */
 interface Pattern {
 	/** For each field, an index into its levels; -1 where it disagrees. */
 	readonly levels: readonly number[];
@@ -111,7 +114,10 @@ function levelsOf(fields: readonly KeyField[]): (readonly Level[])[] {
 	return patterns <= MAX_PATTERNS ? levels : levels.map((ofField) => ofField.slice(-1));
 }
 
-/** All agreement patterns, with independent errors in the fields. The last one agrees in everything. */
+/**
+ * Returns all agreement patterns, assuming independent errors in the fields. In the last pattern, every field
+ * agrees.
+ */
 function patternsOf(levels: readonly (readonly Level[])[]): Pattern[] {
 	let patterns: Pattern[] = [{ levels: [], mask: 0, chance: 1 }];
 	for (const ofField of levels) {

@@ -70,7 +70,7 @@ export function keysQueried(spec: PsiJob, peer: string): number {
 	if (data.from?.includes(peer) === false) return 0;
 	if (data.publishedBy !== undefined && data.publishedBy !== peer) return 0;
 	const askers = (results.to ?? data.from)?.filter((other) => other !== peer).length ?? MAX_COMPARED - 1;
-	// With `atLeast` every recipient queries its own list. Otherwise a key has to be on all lists at once.
+	// With `atLeast`, every recipient queries its own list. Otherwise a key must be on every list.
 	return maximumKeysQueried(spec) * (results.atLeast === undefined ? Math.min(askers, 1) : askers);
 }
 

@@ -19,7 +19,7 @@ const BYTES_PER_RECORD = 300;
 /** The number of other parties' tables in memory at a time. */
 const TABLES = 5;
 
-/** For jobs without `keys`: case, accents and punctuation count. */
+/** The key forms of jobs without `keys`, in which case, accents and punctuation are significant. */
 export const KEYS_AS_WRITTEN: SingleKeyForms = { fields: [AS_WRITTEN] };
 
 /**

@@ -30,7 +30,7 @@ export interface Answer {
 	readonly proof: Uint8Array;
 }
 
-/** The other party's answer to a chunk of own blinded keys. */
+/** The other party's answer to a chunk of this party's blinded keys. */
 export interface ReceivedAnswer extends Answer {
 	readonly points: Uint8Array;
 	/** The public key that it committed to. */
@@ -39,7 +39,7 @@ export interface ReceivedAnswer extends Answer {
 }
 
 /**
- * The points multiplied by the own secret, with a proof of that.
+ * Multiplies the points by this party's secret and proves that it did so.
  * @throws AlthingError `psi.other_list`, `psi.bad_point`
  */
 export function provenAnswer({ blind, points, path, theirs, about }: Question): Answer {

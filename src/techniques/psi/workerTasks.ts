@@ -20,7 +20,7 @@ type Job = LocalJob<PsiJob, PsiPlan>;
 
 /** The files that hold an exchange's tags. */
 export interface TagFiles {
-	/** The other organization's keys, and own ones. */
+	/** The other organization's keys, and this organization's. */
 	readonly others: string;
 	readonly own: string;
 	/** The other party's tags, sorted. */

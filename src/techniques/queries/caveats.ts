@@ -17,10 +17,13 @@ export function withCaveats(answer: QueryAnswer, query: QuerySpec, schema: Datas
 	return { ...answer, clampedTo: query.bounds, ...warnings };
 }
 
-/** A count that was cut at the cap ends up within this many standard errors of it, or above. */
+/** A count that was truncated at the cap ends up above it or within this many standard errors of it. */
 const CAP_MARGIN_ERRORS = 5;
 
-/** The answer of a version that cut each organization's sums at the cap, with a warning if its totals reach the cap. */
+/**
+ * Adds a warning to an answer whose totals reach the cap, if it comes from a version that truncated each
+ * organization's sums there.
+ */
 export function withTruncationWarning(answer: QueryAnswer, query: QuerySpec): QueryAnswer {
 	const cap = recordCap(query.maximumRecordsPerSite, {});
 	const total = largestTotal(answer);

@@ -15,7 +15,7 @@ export interface NoiseLaw {
 	readonly deviationsFor95: number;
 	/** Returns a bound t such that P[|noise| > t] <= chance for one coordinate. */
 	readonly tail: (chance: number) => number;
-	/** Bound on what rounding to integer units adds to a coordinate of values, in records. */
+	/** A bound, in records, on the error that rounding to integer units adds to a coordinate of values. */
 	readonly rounding: number;
 	/**
 	 * The allowance for each value's rounding in intervals of means and variances. Defaults to that of queries.
@@ -31,7 +31,7 @@ export interface Estimate {
 	readonly interval: readonly [low: number, high: number];
 }
 
-/** @param standardDeviation of one coordinate, in records */
+/** @param standardDeviation the standard deviation of one coordinate, in records */
 export function gaussianLaw(standardDeviation: number, rounding: number): NoiseLaw {
 	return {
 		standardDeviation,
@@ -51,7 +51,8 @@ export function gaussianLaw(standardDeviation: number, rounding: number): NoiseL
 export function laplaceLaw(scale: number, units: number, rounding: number): NoiseLaw {
 	const decay = Math.exp(-1 / scale);
 	const standardDeviation = Math.sqrt(2 * decay) / -Math.expm1(-1 / scale) / units;
-	// P[|X| > m] = 2 exp(-(m + 1) / b) / (1 + exp(-1 / b)) for whole m >= 0: the least such m.
+	// P[|X| > m] = 2 exp(-(m + 1) / b) / (1 + exp(-1 / b)) for integers m >= 0. Find the smallest m that is
+	// unlikely enough.
 	const tail = (chance: number) =>
 		Math.max(0, Math.ceil(scale * Math.log(2 / (chance * (1 + decay)))) - 1) / units;
 	return {

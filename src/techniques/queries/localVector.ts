@@ -21,7 +21,10 @@ import { cellCount, type QueryOf, type QuerySpec } from "./spec.ts";
  */
 export const VALUE_STEPS = 2 ** 22;
 
-/** The largest rounding error of one record's value, as a share of what a record can add. Tied values all err alike. */
+/**
+ * The maximum rounding error of one record's value, as a fraction of its maximum contribution. Equal values
+ * have the same error.
+ */
 export const VALUE_ROUNDING = 0.5 / VALUE_STEPS;
 
 /** Records, or the query's exact sums over records that do not fit in memory. */

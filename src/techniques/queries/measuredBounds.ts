@@ -39,6 +39,6 @@ export function boundsFrom(
 	if (first < 0) return undefined;
 	const least = edges[first]!;
 	const largest = edges[counts.findLastIndex(isFilled) + 1]!;
-	// Next to zero: all values that matter are zero.
+	// A bound in a cell next to zero means that all values that matter on that side are zero.
 	return [least === -powers[0]! ? 0 : least, largest === powers[0] ? 1 : largest];
 }

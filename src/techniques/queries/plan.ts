@@ -23,12 +23,12 @@ import { treeLength } from "./quantileTree.ts";
 import { cellCount, type QuerySpec } from "./spec.ts";
 
 export interface QueryPlan {
-	/** Coordinates of the summed vector. */
+	/** The length of the summed vector. */
 	readonly length: number;
 	readonly encoding: EncodingPlan;
 	/** U: integer units that one counted record adds to a coordinate. */
 	readonly unitsPerRecord: number;
-	/** The most records of one organization that the sum has room for. */
+	/** The maximum number of records per organization that the sum can hold. */
 	readonly recordCap: number;
 	/** The standard deviation of each participant's noise share, in integer units. */
 	readonly sigmaLocal: number;

@@ -59,7 +59,7 @@ export function quantilesAnswer(
 	return { kind: "quantiles", quantiles, records };
 }
 
-/** Counts below each edge 0 .. cells. */
+/** Returns the cumulative count below each edge, from 0 to `cells`. */
 function prefixSums(cells: Float64Array): Float64Array {
 	const sums = new Float64Array(cells.length + 1);
 	for (const [i, value] of cells.entries()) sums[i + 1] = sums[i]! + value;
@@ -75,7 +75,7 @@ function monotone(values: Float64Array): Float64Array {
 	return above.map((value, i) => (value + below[i]!) / 2);
 }
 
-/** The least edge in 0 .. count that passes, or `count`. */
+/** Returns the first edge in 0 .. count that passes, or `count` if none does. */
 function firstEdge(count: number, passes: (edge: number) => boolean): number {
 	let low = 0;
 	let high = count;

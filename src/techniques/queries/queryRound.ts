@@ -15,7 +15,7 @@ import type { QuerySpec } from "./spec.ts";
 
 const stateSchema = z.strictObject({
 	answer: z.string().nullable(),
-	/** Absent in the states of versions that cut an organization's sums at the record cap. */
+	/** Absent in states from versions that truncated an organization's sums at the record cap. */
 	hasAllRecords: z.literal(true).optional(),
 });
 

@@ -23,7 +23,7 @@ export const boundsSchema = z
 	.describe(
 		"Public bounds, `[min, max]`, to which values are clamped. The result repeats them in `clampedTo`, but does not reveal how many values were clamped. Bounds narrower than the schema's add the warning `query.clamped`.",
 	);
-/** A class by its name, or the number itself for a numeric column. */
+/** A category is a class name, or a number for a numeric column. */
 const categorySchema = z.union([z.string().min(1).max(200), z.number()]);
 
 /** Whether all categories select different records. */
@@ -217,7 +217,7 @@ export type Condition = z.infer<typeof conditionSchema>;
 export type Category = z.infer<typeof categorySchema>;
 export type QueryOf<Kind extends QuerySpec["kind"]> = Extract<QuerySpec, { kind: Kind }>;
 
-/** Cells of one dimension. */
+/** Returns the number of cells in a dimension. */
 export function cellCount(dimension: Dimension): number {
 	return "edges" in dimension ? dimension.edges.length - 1 : dimension.categories.length;
 }

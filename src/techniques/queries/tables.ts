@@ -23,7 +23,7 @@ interface Axis {
 export interface HistogramAnswer extends NoisyCounts {
 	readonly kind: "histogram";
 	readonly axis: Axis;
-	/** Records within the domain. */
+	/** The number of records within the domain. */
 	readonly total: Estimate;
 }
 

@@ -33,7 +33,7 @@ import type { TrainingPlan } from "./plan/trainingPlan.ts";
 import { initialState } from "./release/globalState.ts";
 import { applyRelease } from "./release/release.ts";
 
-/** Settings that may differ between candidates: none of them changes what a trial costs. */
+/** The settings that may differ between candidates. None of them changes the cost of a trial. */
 const tuningCandidateSchema = z
 	.strictObject({
 		serverLearningRate: z
@@ -165,7 +165,7 @@ export interface Tuned {
 	 * the best of several, it is optimistic by about its noise.
 	 */
 	readonly score: number | undefined;
-	/** At least 95 %, for the chosen trial's true score. */
+	/** An interval that contains the chosen trial's true score with at least 95% confidence. */
 	readonly scoreInterval?: [low: number, high: number] | undefined;
 }
 

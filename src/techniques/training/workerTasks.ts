@@ -181,7 +181,7 @@ async function openSite(job: Job, attached: AttachedTrainer | undefined): Promis
 			participationKey: splitKey,
 			slots: job.records?.kind === "parts" ? job.records.slots : undefined,
 		}),
-		// Counted for each job that uses them, although they are shared: an upper bound.
+		// This is an upper bound: shared data is counted for each job that uses it.
 		bytes: 4 * (plan.model.inputs + 1) * (data.train.rows + data.heldOut.rows) + 8 * plan.length,
 		close: () => trainer.dispose(),
 	};
@@ -193,7 +193,7 @@ function unsplit({ train, heldOut }: LocalData): LocalData {
 	const features = new Float32Array(rows);
 	features.set(train.features);
 	features.set(heldOut.features, train.rows);
-	// In the trainer's order, so that the rounding of its sums does not depend on the secret split.
+	// Sort into the trainer's order, so that the rounding of its sums does not depend on the secret split.
 	features.sort();
 	return { train: { ...train, rows, features, labels: new Float32Array(rows) }, heldOut: NONE };
 }

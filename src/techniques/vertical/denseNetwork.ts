@@ -17,7 +17,7 @@ export interface ForwardPass {
 export interface ClippedGradient {
 	/** Sum over the rows of their gradients, each scaled down to at most the norm. */
 	readonly sum: Float64Array;
-	/** Gradient of each row with respect to its inputs, rows x inputs. */
+	/** The gradient of each row with respect to its inputs, rows x inputs. */
 	readonly inputErrors: Float64Array;
 }
 
@@ -66,9 +66,9 @@ export function forward(
 }
 
 /**
- * The clipped gradient sum from errors at the output. A dense layer's squared gradient norm for one
- * row is (|a|^2 + 1) |e|^2, so no row's gradient is formed to be measured. A row whose gradient is
- * not finite counts as zero.
+ * Computes the clipped gradient sum from the output errors. A dense layer's squared gradient norm for one row
+ * is (|a|^2 + 1) |e|^2, so per-row gradients are never materialized. A row whose gradient is not finite
+ * counts as zero.
  * @param outputErrors rows x outputs
  * @param norm > 0; Infinity for no clipping
  */

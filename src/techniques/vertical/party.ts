@@ -180,7 +180,7 @@ export class VerticalParty {
 		return { ...part, errorsTaken: returned, bottom: stepped(part.bottom, sum, batch, learningRate) };
 	}
 
-	/** This organization's outputs for rows of its own table, in units of their norm. */
+	/** Returns this organization's outputs for rows of its table, in units of their norm. */
 	#outputs({ bottom }: OwnPart, rows: Int32Array): Float64Array {
 		const { spec, plan } = this.#options;
 		const pass = forward(this.#bottom, bottom, this.#features(rows), rows.length);

@@ -46,7 +46,7 @@ export class StepNoise {
 	}
 }
 
-/** @param records public number that the sum is divided by */
+/** @param records the public number that the sum is divided by */
 export function stepped(
 	parameters: Float64Array,
 	sum: Float64Array,

@@ -62,7 +62,7 @@ function scoreIn(
 ): RoundMetrics {
 	const [loss = 0, score = 0, count = 0] = values.subarray(plan.score, plan.score + SCORE);
 	if (training.metricIntervals === undefined) {
-		// Metrics are part of certified results, so a job that an older version started keeps their form.
+		// Metrics are part of certified results, so a job that an older version started keeps their format.
 		if (count < plan.scoreUnit) return {};
 		return {
 			loss: Math.max(0, (loss / count) * LOSS_BOUND),
@@ -70,7 +70,7 @@ function scoreIn(
 		};
 	}
 	const deviation = plan.sigmaLocal / plan.encoding.scale;
-	// Without the label holder the sums are zeros, or noise, and there is nothing to report.
+	// Without the label holder the sums are zeros or noise, so there is nothing to report.
 	return metricsOf({ loss, score, count, noiseVariance: survivors * deviation * deviation }, undefined);
 }
 

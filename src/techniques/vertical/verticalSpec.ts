@@ -69,7 +69,7 @@ export const verticalJobSchema = z.strictObject({
 		topLearningRate: rate
 			.optional()
 			.describe("The step size of the label holder's part. Defaults to `learningRate`."),
-		// No default in the schema: stored specifications are parsed again, and must not gain the key.
+		// The schema has no default, because stored specifications are parsed again and must not gain the key.
 		metricIntervals: z
 			.literal(true)
 			.optional()

@@ -22,7 +22,7 @@ import { MAX_SCORE } from "./gradient.ts";
 const [SUBMITTER, OTHER] = [0, 1];
 /** Records per circuit, which bounds memory and message sizes. */
 const CHUNK_RECORDS = 4096;
-/** Fixed-point units per 1 of a score. */
+/** The fixed-point scale of a score. */
 const SCALE = 2 ** 16;
 /** Shifted scores are at most 2 MAX_SCORE SCALE = 2^19. */
 const SCORE_BITS = 20;
@@ -71,7 +71,7 @@ export async function* contributeToAccuracy(scores: Float64Array, session: Uint8
 		const { outputs } = yield* inTurns(evaluateFromOne(written, context, inputs), SUBMITTER);
 		yield outputs;
 	}
-	// Reduced, because the number of wrap-arounds would depend on the individual chunks.
+	// Reduce the sum, because the number of wrap-arounds would depend on the individual chunks.
 	yield* exchanged("masked", { products: BigUint64Array.of(BigInt.asUintN(COUNT_BITS, masks)) });
 }
 

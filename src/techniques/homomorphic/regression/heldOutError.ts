@@ -18,7 +18,7 @@ import { MAX_SCORE } from "./gradient.ts";
 
 /** Records per ciphertext: the smallest ring has this many coefficients. */
 const CHUNK_RECORDS = 8192;
-/** Two parts of a score and a label in [-1, 1]. */
+/** The maximum error of a record: two parts of a score, plus a label in [-1, 1]. */
 const MAX_ERROR = 2 * MAX_SCORE + 1;
 /** Keeps 2 r below the 2^17 that a masked product allows. */
 const MAX_SCALE = 2 ** 13;
@@ -65,11 +65,14 @@ export async function* contributeToError(
 		const { replies } = yield* exchanged("products", { replies: [] });
 		total += own.open(replies, productLayout(securityBits, 1, chunk.length))[0] as bigint;
 	}
-	// Reduced, because the number of wrap-arounds would depend on the individual chunks.
+	// Reduce the sum, because the number of wrap-arounds would depend on the individual chunks.
 	yield* exchanged("masked", { products: BigUint64Array.of(BigInt.asUintN(PLAIN_BITS, total)) });
 }
 
-/** Fixed-point units per 1, such that the sum of squared errors stays below a quarter of the plaintext modulus. */
+/**
+ * Returns a fixed-point scale at which the sum of squared errors stays below a quarter of the plaintext
+ * modulus.
+ */
 function scaleFor(records: number): number {
 	return Math.min(MAX_SCALE, Math.floor(Math.sqrt(2 ** (PLAIN_BITS - 2) / records) / MAX_ERROR));
 }

@@ -15,7 +15,10 @@ import { MATRIX_SCALE } from "./gradient.ts";
  * twofold.
  */
 const DAMPING = 0.5;
-/** A column that its predecessors explain up to ten steps of the fixed-point grid gets no coefficient. */
+/**
+ * A column gets no coefficient if the preceding columns explain it to within ten steps of the fixed-point
+ * grid.
+ */
 const MIN_VARIANCE = (10 / MATRIX_SCALE) ** 2;
 
 /**
@@ -76,15 +79,15 @@ export function squaredNorm(matrix: Float64Array, vector: Float64Array): number 
 	return times(matrix, vector).reduce((sum, value, i) => sum + value * vector[i]!, 0);
 }
 
-/** The steps that are averaged. */
+/** Returns the number of steps that are averaged. */
 export function averagedSteps(steps: number): number {
 	return Math.ceil(steps / 2);
 }
 
 /**
- * The share of a step in the average. A Hann window gives all records nearly equal weight from two passes over them on,
- * wherever the passes begin and end.
- * @param step from 0
+ * Returns a step's weight in the average. With at least two passes over the records, a Hann window gives all
+ * records nearly equal weight, wherever the passes begin and end.
+ * @param step counted from 0
  */
 export function averagingWeight(step: number, steps: number): number {
 	const length = averagedSteps(steps) + 1;

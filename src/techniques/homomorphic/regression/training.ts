@@ -79,7 +79,7 @@ interface Keys {
 	readonly own: VectorOwner;
 	readonly other: MatrixOwner;
 	readonly otherColumns: number;
-	/** Hash of both public keys, which are fresh in every attempt. */
+	/** The hash of both public keys, which are fresh in every attempt. */
 	readonly session: Uint8Array;
 }
 

@@ -4,7 +4,9 @@ import { integerOf, RESIDUES_PER_INTEGER, residuesOf } from "../../../../crypto/
 
 /** Names this layout in plans and in stored sums. A node that adds up 40-bit digits would decode wrong numbers. */
 export const SUM_ENCODING = "residues";
-/** Bits of one organization's value, with its sign: the sum of 128 such values does not wrap around. */
+/**
+ * The bits of one organization's value, including its sign. The sum of 128 such values does not wrap around.
+ */
 const VALUE_BITS = 112;
 
 /** The number of ciphertexts of `length` coefficients that hold this many values. */

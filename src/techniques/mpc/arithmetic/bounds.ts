@@ -1,7 +1,8 @@
 /**
- * Input validation in circuits. The mask of a rounding or comparison is sized for a range, and a value outside of it shows
- * through. So each party's own inputs are validated before they meet anybody else's. A verdict then depends on the accused
- * party alone: an honest party passes whatever the others share, and a cheater learns nothing from it.
+ * Input validation in circuits. The mask of a rounding or comparison is sized for a range, and it fails to
+ * hide a value outside that range. Each party's inputs are therefore validated before they are combined with
+ * any other party's. A verdict then depends only on the accused party: an honest party passes whatever the
+ * others share, and a cheater learns nothing from it.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Range } from "../circuit.ts";

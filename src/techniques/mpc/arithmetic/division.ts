@@ -41,7 +41,8 @@ function quotientFactors(
 ): readonly [Numbers, Numbers] {
 	const bits = fraction + Math.max(0, Math.ceil(Math.log2(magnitude))) + GUARD_BITS;
 	const { mantissa, largestExponent, powerOfTwo } = scaled(b.asFraction(0), bits);
-	// b times this power is at most 4^largestExponent, so that a times it, over that, is at most the magnitude.
+	// b times this power is at most 4^largestExponent, so a times the power, divided by that bound, is at most
+	// the magnitude.
 	const power = powerOfTwo((exponent) => 2 * (largestExponent - exponent));
 	const dividend = a
 		.asFraction(a.fraction - b.fraction + 2 * largestExponent)
@@ -85,8 +86,8 @@ export function overRoots(
 }
 
 /**
- * 1 / x for x in [1/4, 1). From y = (31 - 25 x) / 8, where x y = 1 - e and |e| <= 1/4, it is
- * y (1 + e) (1 + e^2) (1 + e^4) ...
+ * Computes 1 / x for x in [1/4, 1) as y (1 + e) (1 + e^2) (1 + e^4) ..., where y = (31 - 25 x) / 8, x y = 1 -
+ * e and |e| <= 1/4.
  */
 function reciprocal(x: Numbers): Numbers {
 	const bits = x.fraction;

@@ -28,7 +28,7 @@ export class Numbers {
 	readonly vector: Vector;
 	/** The number of fractional bits. */
 	readonly fraction: number;
-	/** In units of 2^-fraction. */
+	/** The range of the values, in units of 2^-fraction. */
 	readonly range: Range;
 
 	/**
@@ -254,7 +254,10 @@ export function requireRoom(range: Range): void {
 	if (bits > SIGNED_BITS) throw tooLarge(bits, SIGNED_BITS);
 }
 
-/** A number in units of 2^-fraction, exact where it has no more bits. */
+/**
+ * Converts a number to units of 2^-fraction. The result is exact if the number has no further fractional
+ * bits.
+ */
 function toUnits(value: number, fraction: number): bigint {
 	const units = value * 2 ** fraction;
 	if (!Number.isFinite(units))

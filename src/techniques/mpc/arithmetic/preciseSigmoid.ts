@@ -23,15 +23,18 @@ interface Odds {
 	readonly largest: number;
 }
 
-/** The least range of scores that {@link preciseSigmoid} supports and that includes a magnitude: 192, 384, 768, ... */
+/**
+ * Returns the smallest score range that {@link preciseSigmoid} supports and that covers `magnitude`: 192,
+ * 384, 768, ...
+ */
 export function sigmoidRange(magnitude: number): number {
 	return CUBIC_RANGE * 2 ** Math.max(7, Math.ceil(Math.log2(magnitude / CUBIC_RANGE)));
 }
 
 /**
- * 1 / (1 + exp(-z)). Among three parties the error is below 10^-6, and below 10^-7 in the tails.
- * Rounds: 22 for the least range, and 2 for each doubling. Openings: twice as many an element.
- * @param range from {@link sigmoidRange}; no score exceeds it by more than 1 %
+ * Computes 1 / (1 + exp(-z)). Among three parties the error is below 10^-6, and below 10^-7 in the tails.
+ * Rounds: 22 for the smallest range, plus 2 for each doubling. Openings: twice as many per element.
+ * @param range from {@link sigmoidRange}; no score exceeds it by more than 1%
  */
 export function preciseSigmoid(z: Numbers, range: number): Numbers {
 	const halvings = Math.round(Math.log2(range / CUBIC_RANGE));

@@ -24,7 +24,7 @@ export interface MatrixBounds {
 	readonly largestDiagonal: bigint;
 }
 
-/** No eigenvalue of a matrix that passes the check is below the negative of this. */
+/** Returns t such that no eigenvalue of a matrix that passes the check is below -t. */
 export function eigenvalueTolerance(bounds: MatrixBounds): number {
 	const { shift, margin } = scalingOf(bounds);
 	return Number(margin + BigInt(bounds.size) * MAX_ENTRY) / 4 ** shift;

@@ -1,7 +1,10 @@
 /** The error for stored outputs that an earlier version computed with a different circuit. */
 import { AlthingError } from "../../../../crypto/error.ts";
 
-/** Stored values mean something else in the present circuit, so reading them could give a wrong number. */
+/**
+ * Returns the error for state stored by an earlier circuit. Its values mean something else in the current
+ * circuit, so reading them could give a wrong number.
+ */
 export function earlierCircuit(): AlthingError {
 	return new AlthingError(
 		"mpc.earlier_version",

@@ -12,7 +12,10 @@ export interface CircuitInput {
 	readonly length: number;
 	/** Set if the input is shared bit by bit and checked. */
 	readonly range: Range | undefined;
-	/** Elements that its owner shares: its bits, or else its values. */
+	/**
+	 * The number of elements that the owner shares: the input's bits if it has a range, and otherwise its
+	 * values.
+	 */
 	readonly sharedLength: number;
 }
 
@@ -42,7 +45,7 @@ export function sharedElements(inputs: readonly CircuitInput[]): number {
 /** Input bits are checked in batches of this many, which bounds the memory of the check. */
 export const BITS_PER_CHECK = 2 ** 20;
 
-/** A party's masked inputs take several turns if they are larger than this, so that they fit the message limit. */
+/** Masked inputs larger than this are sent in several turns, so that they fit the message limit. */
 export const INPUT_BYTES_PER_TURN = 2 ** 22;
 
 /** The number of input bits that the parties check. */
@@ -62,8 +65,8 @@ export function clientsOf({ instructions, parties }: Circuit): number {
 const INPUT_BITS = 54;
 
 /**
- * The size, in bits, of the integers that an input's masks must hide. Bits get one more for each doubling of their number,
- * so that the statistical distance of 2^-40 holds for all of them together.
+ * Returns the size, in bits, of the integers that an input's masks must hide. Bitwise inputs get one more bit
+ * for each doubling of their count, so that the statistical distance of 2^-40 holds for all of them together.
  */
 export function bitsToHide({ range, sharedLength }: CircuitInput): number {
 	return range === undefined ? INPUT_BITS : 1 + Math.ceil(Math.log2(sharedLength));

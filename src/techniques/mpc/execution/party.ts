@@ -26,7 +26,7 @@ import { Vectors } from "./vectors.ts";
 
 /** A secret-shared vector, as the sum of a public and a shared part. */
 export interface SharedVector {
-	/** The same for all parties. */
+	/** The public part, which is the same for all parties. */
 	readonly known: BigUint64Array;
 	/** The party's shares. */
 	readonly hidden: BigUint64Array;
@@ -38,7 +38,10 @@ export interface StageRun {
 	readonly party: number;
 	/** The number of parties that may be corrupt. */
 	readonly threshold: number;
-	/** 32 bytes that bind everything to one attempt at one stage of one job: the same for all, never used before. */
+	/**
+	 * 32 bytes that bind everything to one attempt at one stage of one job. They are the same for all parties
+	 * and never reused.
+	 */
 	readonly context: Uint8Array;
 	/** The vectors kept by the previous stage, by name. */
 	readonly kept: Readonly<Record<string, SharedVector>>;

@@ -72,7 +72,7 @@ export function* checkProducts(
 		const weights = field.fromIntegers(beyond.flatMap((x) => field.weightsAt(x, points)));
 		const valuesOf = (parts: BigUint64Array[]) =>
 			joined(beyond.length === 0 ? parts : [...parts, ...field.combinations(parts, weights)]);
-		// At 1, 2, ...; the first follows from the sum that is claimed.
+		// Evaluate at 1, 2, ... and omit the first value, which follows from the claimed sum.
 		const values = field.sums(field.multiply(valuesOf(f), valuesOf(g)), width).subarray(field.words);
 		const masks = sharing.random(field.lengthOf(values));
 		const opened = yield* openings.openProducts(field.add(values, masks));

@@ -33,7 +33,7 @@ export function largestTurnOf(circuit: Circuit, schedule = scheduleOf(circuit)):
 	const total = (registers: readonly number[]) =>
 		registers.reduce((sum, register) => sum + lengths[register]!, 0);
 	const all = allInputs(circuit);
-	// Without keys, and outside of the committee, an owner receives the shares of all its masks in one message.
+	// Without keys, or outside the committee, an owner receives the shares of all its masks in one message.
 	const inTurns = expandsKeys(circuit, schedule) ? parties : 0;
 	const inputs = Array.from({ length: parties + clientsOf(circuit) }, (_, place) => {
 		const elements = sharedElements(all.filter(({ party }) => party === place));

@@ -8,7 +8,9 @@ import type { QueryRecords } from "../../queries/records.ts";
 import { boundsSchema, columnName } from "../../queries/spec.ts";
 import { capOf, FINE_STEPS, type GroupLimits, localGroups, STEPS } from "../programs/common/recordGroups.ts";
 
-/** `compared: { measure: records }`, or these measures of a column's values. */
+/**
+ * Builds the schema of `compared`, which is `{ measure: records }` or one of the given measures of a column.
+ */
 export function comparedSchema<const Names extends readonly [string, ...string[]]>(...ofColumn: Names) {
 	return z
 		.discriminatedUnion("measure", [

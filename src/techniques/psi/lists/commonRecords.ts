@@ -19,7 +19,7 @@ export interface CommonRecord {
 	readonly match: number;
 	/** The record's zero-based index in the source. */
 	readonly record: number;
-	/** First words of the key's hash. */
+	/** The first words of the key's hash. */
 	readonly hash: Uint32Array;
 }
 

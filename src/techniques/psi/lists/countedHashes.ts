@@ -3,7 +3,7 @@ import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { hashKey } from "../../../../crypto/psi/keyHash.ts";
 
-/** Keys that a count or sum remembers, to list a repeated key once. */
+/** The number of keys that a count or sum remembers in order to list a repeated key only once. */
 const REMEMBERED_KEYS = 65_536;
 
 /**

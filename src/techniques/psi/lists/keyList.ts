@@ -15,7 +15,7 @@ import { countedHashes, type SteppedKeys } from "./countedHashes.ts";
 import { compared, Partitions, type SortedPart, wordsOf } from "./partitions.ts";
 import { UniqueKeys } from "./uniqueKeys.ts";
 
-/** How keys are hashed: the same at both organizations. */
+/** The key hashing parameters, which are the same at both organizations. */
 export interface KeyHashing {
 	/** The hash domain, unique to the job. */
 	readonly context: Uint8Array;
@@ -25,7 +25,7 @@ export interface KeyHashing {
 export interface KeyListRequest extends KeyHashing {
 	/** A directory for this list only. */
 	readonly directory: string;
-	/** The dataset's public size. The list is padded to it, whatever the records are. */
+	/** The dataset's public size. The list is padded to it, regardless of the records. */
 	readonly maximumRecords: number;
 	/** The noise of a count or sum, or null. */
 	readonly noise: CountNoise | null;
@@ -136,7 +136,7 @@ export async function listKeys(
 	return { keys: listed, added: drawn?.common ?? 0, records: record, unreadable, ...ambiguous };
 }
 
-/** The sorted entries without the keys that several people have. Padding takes their place in the list. */
+/** Yields the sorted entries, except keys that several people share. Padding replaces those in the list. */
 function* uniqueParts(dealt: Partitions, unique: UniqueKeys): Generator<SortedPart> {
 	for (const { entries, order } of dealt.parts()) {
 		const kept: number[] = [];

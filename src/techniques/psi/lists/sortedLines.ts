@@ -13,7 +13,7 @@ import {
 /** Lines are sorted in batches that span this many values of their first number. */
 const NUMBERS_AT_ONCE = 2 ** 16;
 const BUFFER_BYTES = 2 ** 16;
-/** Both numbers, and the line's length in bytes. */
+/** The size of a header: both numbers, and the line's length in bytes. */
 const HEADER_BYTES = 12;
 
 export class SortedLines {

@@ -22,7 +22,7 @@ export class UniqueKeys {
 		this.#persons[record] = wordsOf(hashKey(this.#context, fields.join("\n")))[0] as number;
 	}
 
-	/** Whether the key that exactly these records have is kept. */
+	/** Whether to keep the key that is held by exactly these records. */
 	keeps(records: readonly number[]): boolean {
 		const person = this.#persons[records[0] as number];
 		if (records.some((record) => this.#persons[record] !== person)) return false;

@@ -5,9 +5,12 @@ import { type KeyForms, readKey } from "../../../data/keys/keyForms.ts";
 import { matchKeysOf } from "../../../data/keys/passes.ts";
 import type { Outcome, OutcomeCounts } from "./schema.ts";
 
-/** Missing values do not count: a column of identifiers may be sparse and still right. */
+/**
+ * Missing values do not count toward this share, because a column of identifiers may be sparse and still
+ * correct.
+ */
 const UNUSABLE_SHARE = 0.9;
-/** Keys that look usable after this many records are not read further. */
+/** Reading stops after this many records if the keys look usable. */
 const ENOUGH_RECORDS = 10_000;
 
 export function outcomeOf(reading: Reading): Outcome {

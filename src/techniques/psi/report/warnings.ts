@@ -76,7 +76,7 @@ export class KeyWarnings {
 	}
 
 	#formatWarnings(name: string, counts: readonly number[], { readable }: OutcomeCounts): AnswerWarning[] {
-		// With passes, other fields make up for a few values.
+		// With passes, other fields compensate for a few such values.
 		const fewest = this.#forms.passes === undefined ? 0 : NOTABLE_SHARE * readable;
 		return FORMATS.flatMap(({ code, advice }, format) =>
 			counts[format]! > fewest

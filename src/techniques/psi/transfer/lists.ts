@@ -13,7 +13,7 @@ export const TRANSFER_LISTS = {
 	answer: { unitBytes: ELEMENT_BYTES, chunkUnits: COLUMNS },
 	/** Receiver: by bin. */
 	bins: { unitBytes: BIN_BYTES, chunkUnits: CHUNK_BINS },
-	/** Sender: tags of a key, one for each bin that it may be in. */
+	/** The sender's tags: one for each bin that a key may be in. */
 	tags: { unitBytes: CHOICES * TAG_BYTES, chunkUnits: 16_384 },
 	/** Receiver: the intersection, if the sender is a recipient. */
 	claims: { unitBytes: CLAIM_BYTES, chunkUnits: 16_384 },

@@ -55,7 +55,7 @@ export function protocolRounds({ rounds, finalEvaluationShare }: EvaluationKeys)
 
 export interface EvaluationBudget {
 	readonly hasCurve: boolean;
-	/** Multiplies the noise multiplier that an evaluation of the curve would have with the whole budget. */
+	/** The factor applied to the noise multiplier that a curve evaluation would have with the whole budget. */
 	readonly curveFactor: number;
 	/** Noise multiplier of the final evaluation: 0 without privacy, undefined for a job that has none. */
 	readonly finalMultiplier: number | undefined;
@@ -65,9 +65,10 @@ export interface EvaluationBudget {
 const MARGIN = 1 + 2 ** -40;
 
 /**
- * Divides the held-out budget.
- * @param share of the precision, for the final evaluation
- * @param multipliers of all evaluations of the curve if they had the whole budget; zeros without privacy
+ * Divides the test set's privacy budget.
+ * @param share the final evaluation's share of the precision
+ * @param multipliers the multipliers of all curve evaluations if they had the whole budget; zeros without
+ *   privacy
  */
 export function divideEvaluationBudget(
 	share: number | undefined,

@@ -45,7 +45,7 @@ const MIN_SIGMA = 4;
 const ROUNDING = 1.25;
 
 export interface FinalEvaluationPlan {
-	/** Integer units per record, or per organization where those are protected. */
+	/** The integer units per record, or per organization if organizations are the privacy unit. */
 	readonly scale: number;
 	/** L2, in integer units. */
 	readonly sensitivity: number;

@@ -25,7 +25,7 @@ export function informative<Metrics extends ShownMetrics>(metrics: Metrics): Met
 }
 
 export const TOO_NOISY = "too noisy to show";
-/** For jobs that were started before intervals were recorded. */
+/** The label for jobs that were started before intervals were recorded. */
 export const NO_INTERVAL = "noisy, interval unknown";
 
 /** `77 % (70 to 84 %)`, or `77.3 %` without an interval. */

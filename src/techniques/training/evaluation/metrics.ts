@@ -18,7 +18,7 @@ export type RoundMetrics = {
 	readonly error?: number;
 	readonly errorLow?: number;
 	readonly errorHigh?: number;
-	/** Standard error that noise leaves in `error`. */
+	/** The standard error of `error` that is due to noise. */
 	readonly errorMargin?: number;
 	/**
 	 * 1 if all of these metrics are mostly noise. Programs still receive them, but they are not displayed

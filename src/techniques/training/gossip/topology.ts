@@ -15,7 +15,7 @@ import { secondEigenvalue } from "./spectralGap.ts";
 const DRAWS = 8;
 
 export interface Topology {
-	/** In the order of {@link neighbours}. */
+	/** The participants, in the order of {@link neighbours}. */
 	readonly participants: readonly PeerId[];
 	/** Each participant's neighbors, as ascending indices. */
 	readonly neighbours: readonly (readonly number[])[];

@@ -8,7 +8,7 @@ import type { Personalization } from "../job/personalizationChoice.ts";
 
 /** A set of coordinates of a model's flat parameter vector. */
 export interface SharedParameters {
-	/** Coordinates in the set. */
+	/** The number of coordinates in the set. */
 	readonly count: number;
 	/** The length of the whole flat vector. */
 	readonly of: number;

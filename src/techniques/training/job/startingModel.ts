@@ -88,7 +88,7 @@ const REGRESSIONS = {
 	multiclass: "softmax_regression",
 } as const;
 
-/** The last layer is left out: it follows from the labels. */
+/** Returns the model's layers except the last, which is determined by the labels. */
 function layersOf({ inputShape, layers }: Model): Extract<ModelChoice, { kind: "layers" }> {
 	return {
 		kind: "layers",

@@ -178,7 +178,10 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		}, nothing);
 	}
 
-	/** Where zeros replace an answer, every prediction counts as wrong. @throws AlthingError as {@link clippedGradientSum} */
+	/**
+	 * If zeros replace the trainer's answer, every prediction counts as wrong.
+	 * @throws AlthingError as {@link clippedGradientSum}
+	 */
 	async evaluate(parameters: Float32Array, batch: Batch, lossBound: number): Promise<Evaluation> {
 		const examples = batch.rows;
 		if (examples === 0) return { lossSum: 0, correct: 0, examples };
@@ -233,7 +236,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 			await measureInfluence((message) => this.#ask(message), parameters, this.#records, clipping);
 		} catch (error) {
 			if (!(error instanceof AlthingError) || error.code !== "trainer.not_clipped") throw error;
-			// Without the measured distance: it comes from the records, and this error appears in the job's state.
+			// Omit the measured distance: it depends on the records, and this error appears in the job's state.
 			throw new AlthingError(
 				error.code,
 				"the trainer does not clip each record separately, so no privacy guarantee would hold: restart it and run `althing trainer check`",
@@ -258,7 +261,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		);
 	}
 
-	/** Applies the rule for failures of the process that this file's header states. */
+	/** Handles failures of the trainer process as described in this file's header. */
 	async #guarded<T>(answer: () => Promise<T>, zeros: () => T): Promise<T> {
 		try {
 			return await answer();

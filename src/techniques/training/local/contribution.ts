@@ -124,7 +124,7 @@ export class LocalTrainer {
 			this.#localNoise = { grid, sampler: this.#sampler(sigma) };
 		}
 		this.#slots = input.slots ?? slotsOf(plan, data, input.participationKey);
-		// Tables are built now, not in the first round.
+		// Build the tables ahead of the first round.
 		for (const { parameterSigma, metricSigma } of plan.noise) {
 			if (parameterSigma > 0) this.#sampler(parameterSigma);
 			if (metricSigma > 0) this.#sampler(metricSigma);
@@ -335,7 +335,7 @@ export class LocalTrainer {
 		const { correlation, encoding } = this.#plan;
 		const share = { name: "update", isShare: true, sampler: this.#sampler(parameterSigma) };
 		if (correlation === undefined) return { ...share, sensitivity: encoding.sensitivity };
-		// A record takes part once a cycle, and each participation is spread over several rounds.
+		// A record participates once per cycle, and each participation is spread over several rounds.
 		const cycles = cycleOf(correlation, this.#spec.training.rounds - 1) + 1;
 		return { ...share, pool: "job", sensitivity: encoding.sensitivity * Math.sqrt(cycles) };
 	}
@@ -347,7 +347,7 @@ export class LocalTrainer {
 	}: RoundNoise): GaussianNoise | "none" {
 		if (metricSigma === 0) return "none";
 		const isShare = this.#spec.privacy.mechanism === "distributed_gaussian";
-		// Shares are those of the update, sized for its sensitivity at its multiplier.
+		// The noise shares are those of the update, sized for its sensitivity and multiplier.
 		const sigmaCharged = isShare ? noiseMultiplier * this.#plan.encoding.sensitivity : metricSigma;
 		const sensitivity = sigmaCharged / evaluationMultiplier;
 		return { name: "evaluation", isShare, sensitivity, sampler: this.#sampler(metricSigma) };

@@ -92,8 +92,9 @@ export async function requireSameSums(
 }
 
 /**
- * Checks that the trainer can compute records at all, and that one record adds at most `lossBound` to the sum of losses
- * and one to the correct answers. For `trainer check` only: in a job, the refusal would depend on the records.
+ * Checks that the trainer can process records, and that one record adds at most `lossBound` to the sum of
+ * losses and one to the correct answers. Use it only for `trainer check`, because in a job the refusal would
+ * depend on the records.
  * @throws AlthingError `trainer.bad_answer`, `trainer.not_clipped`, `trainer.away`, `trainer.silent`
  */
 export async function requireBoundedMetrics(

@@ -50,7 +50,7 @@ export interface LocalSteps {
 	readonly direction: Values;
 	/** The index of the global model that was trained. */
 	readonly cluster: number;
-	/** FedNova: how many steps the direction was divided by; otherwise 0. */
+	/** For FedNova, the number of steps that the direction was divided by. Otherwise 0. */
 	readonly steps: number;
 	/** @param factor the factor in [0, 1] that scales the direction before aggregation */
 	keep(factor: number): LocalState;

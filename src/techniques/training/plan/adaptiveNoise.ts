@@ -21,7 +21,7 @@ import { SAMPLE_TAIL } from "./recordReach.ts";
 
 /** There are few levels, because the loss is noisy and a stall takes time to detect. */
 export const ADAPTIVE_LEVELS = 4;
-/** Evaluations without progress after which the noise is lowered. */
+/** The number of evaluations without progress after which the noise is lowered. */
 const PATIENCE = 2;
 /**
  * A loss counts as progress if it is below this fraction of the best so far. The value is exact in binary.
@@ -32,7 +32,7 @@ export const ALLOWANCE = 1e9;
 /** The relative precision with which an even run approaches epsilon. */
 const WIDTH = 1e-5;
 
-/** Part of the signed plan, the noisiest level first. */
+/** The noise levels, noisiest first. They are part of the signed plan. */
 export interface NoiseAllocation {
 	/** Each level's price per round in units of {@link ALLOWANCE}, rounded up to an integer. */
 	readonly prices: readonly number[];

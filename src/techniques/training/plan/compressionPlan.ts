@@ -94,7 +94,7 @@ export function planQuantization(
 ): EncodingPlan {
 	const { values } = compression;
 	const range = rangeOfCoordinates(compression);
-	/** Largest |coordinate| in a ring. */
+	/** Returns the largest absolute value that a coordinate may have in a ring. */
 	const roomIn = (modulusBits: number): number => {
 		const summed = Math.floor((2 ** (modulusBits - 1) - 1) / participants);
 		if (!screened) return summed;

@@ -67,7 +67,7 @@ export async function reportLoss(
 	return noisedReport(lossSum / lossBound, examples, plan);
 }
 
-/** @param losses summed over the examples, each from 0 to 1 */
+/** @param losses the sum of the examples' losses, each from 0 to 1 */
 export function noisedReport(
 	losses: number,
 	examples: number,

@@ -33,7 +33,7 @@ export interface ShareUpdateTask {
 	/** The result of `contribute`. */
 	readonly vector: Uint32Array;
 	readonly publicPart: Uint8Array;
-	/** Results of the round's computations so far. */
+	/** The results of the round's computations so far. */
 	readonly opened: readonly Uint8Array[];
 }
 

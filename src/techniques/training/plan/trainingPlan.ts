@@ -117,7 +117,7 @@ export interface PlanOutline
 		| "evaluations"
 		| "report"
 	> {
-	/** Coordinates that carry the update and, with adaptive clipping, the count. */
+	/** The number of coordinates that carry the update and, with adaptive clipping, the count. */
 	readonly update: number;
 }
 

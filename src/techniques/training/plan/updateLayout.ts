@@ -6,7 +6,7 @@ import type { TrainingChoice } from "../job/trainingChoice.ts";
 
 /** [ shared parameters of each global model | changes in the control variates (SCAFFOLD) ]. */
 export interface UpdateLayout {
-	/** Shared parameters of one model. */
+	/** The number of shared parameters in one model. */
 	readonly shared: number;
 	/** The number of global models, which come first in the update; 1 unless clustered. */
 	readonly clusters: number;
@@ -20,7 +20,7 @@ export interface UpdateLayout {
 	readonly steps?: number;
 }
 
-/** @param shared shared parameters of one model */
+/** @param shared the number of shared parameters in one model */
 export function updateLayoutOf(spec: JobSpec, shared: number): UpdateLayout {
 	const { privacy, training, personalization } = spec;
 	const clusters = clustersOf(personalization);

@@ -26,7 +26,7 @@ export function curvePoint(
 ): { readonly metrics: RoundMetrics; readonly loss?: number | undefined } {
 	if (!evaluatesCurve(spec, plan, summed.round)) return { metrics: {} };
 	const bare = bareMetrics(spec, plan, noise, summed);
-	// Metrics are part of certified results, so a job that an older version started keeps their form.
+	// Metrics are part of certified results, so a job that an older version started keeps their format.
 	if (plan.final === undefined) return { metrics: bare, loss: bare.loss };
 	const [loss = 0, score = 0, count = 0] = summed.figures;
 	const noiseVariance = summed.survivors * metricVariance(plan, noise.metricSigma);

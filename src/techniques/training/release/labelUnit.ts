@@ -5,8 +5,8 @@ import { unitOf } from "../../../learning/formats/describedRecords.ts";
 import type { Task } from "../../../learning/model.ts";
 
 /**
- * Mean distance between predictions and labels.
- * @param score mean of exampleScore: 1 minus half the distance, on the scale of the features
+ * Returns the mean distance between predictions and labels.
+ * @param score the mean of exampleScore: 1 minus half the distance, on the scale of the features
  */
 export function errorOf(description: Pick<DatasetSchema, "features" | "label">, score: number): number {
 	return 2 * (1 - score) * (unitOf(description)?.factor ?? 1);

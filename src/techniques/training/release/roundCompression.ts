@@ -6,7 +6,7 @@ import { gatherCoordinates, sharedCoordinates } from "../../../learning/compress
 import type { CompressionPlan } from "../plan/compressionPlan.ts";
 import type { CompressionState } from "./compressionState.ts";
 
-/** @throws AlthingError `training.bad_state` for the state of another job */
+/** @throws AlthingError `training.bad_state` if the state belongs to another job */
 export function roundCompression(
 	plan: CompressionPlan,
 	state: CompressionState | undefined,

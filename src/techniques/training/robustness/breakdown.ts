@@ -21,7 +21,7 @@ const MIN_VECTORS = {
 	spectral: (f: number) => 3 * f + 2,
 	/** Cao et al. 2021: the root dataset scores each vector separately. */
 	trust_score: () => 1,
-	/** Allouah et al. 2023: most of every vector's n - f nearest are honest. */
+	/** Allouah et al. 2023: a majority of every vector's n - f nearest neighbors must be honest. */
 	nearest_neighbours: (f: number) => 2 * f + 1,
 } as const;
 

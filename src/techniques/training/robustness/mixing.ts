@@ -7,7 +7,8 @@ import { squaredDistances } from "./gram.ts";
 import { ascending, mean, requireVectors, type Vectors } from "./vectors.ts";
 
 /**
- * Each vector becomes the mean of its n - f nearest, itself included (Allouah et al. 2023, NNM).
+ * Replaces each vector by the mean of its n - f nearest neighbors, including itself (Allouah et al. 2023,
+ * NNM).
  * @throws AlthingError `robustness.too_many_attackers`, `robustness.bad_vectors`
  */
 export function mixNearestNeighbours(vectors: Vectors, attackers: number): Float64Array[] {

@@ -18,11 +18,11 @@ import { mean, requireVectors, type Vectors } from "./vectors.ts";
 export type RuleChoice = Pick<ClearChoice, "rule" | "attackers" | "mixing" | "bucketSize" | "radius">;
 
 export interface RuleInput {
-	/** One for each participant, in the order of their ids. */
+	/** One vector per participant, ordered by id. */
 	readonly vectors: Vectors;
 	/** 32 bytes that were unpredictable when the vectors were made. They determine the buckets. */
 	readonly seed: Uint8Array;
-	/** Centred clipping starts here: the aggregate of the last round, zeros in the first. */
+	/** The starting point for centered clipping: the last round's aggregate, or zeros in the first round. */
 	readonly reference: Float64Array;
 	/** For `trust_score`, the update from the root dataset. */
 	readonly root?: Float64Array | undefined;

@@ -11,7 +11,7 @@ const PASSES = 2;
 /** Raising the centered matrix to the power 2^SQUARINGS isolates its leading eigenspace. */
 const SQUARINGS = 10;
 
-/** Vectors that one of the two passes leaves out: 3 f / 4, rounded up. */
+/** Returns the number of vectors that each of the two passes drops: 3 f / 4, rounded up. */
 export function droppedEachPass(attackers: number): number {
 	return Math.ceil((3 * attackers) / 4);
 }

@@ -1,6 +1,6 @@
 /**
- * Arithmetic on the vectors of several participants. Every sum runs in index order and every
- * operation is exactly rounded, so that nodes which are given the same vectors agree on every bit.
+ * Arithmetic on the vectors of several participants. Every sum runs in index order and every operation is
+ * exactly rounded, so nodes with the same vectors get bit-identical results.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { allFinite } from "../../../learning/finite.ts";

@@ -164,7 +164,7 @@ function stratified(
 		if (value === undefined || size === undefined) continue;
 		const before = taken.get(value) ?? 0;
 		taken.set(value, before + 1);
-		// The k-th of a stratum of size s comes after (k - 1/2) / s of the whole.
+		// The k-th member of a stratum of size s is placed at the fraction (k - 1/2) / s of the whole order.
 		place.set(peer, (2 * before + 1) / (2 * size));
 	}
 	const placeOf = (peer: PeerId) => place.get(peer) ?? Number.POSITIVE_INFINITY;

@@ -26,7 +26,7 @@ export function binned(
 			}
 			continue;
 		}
-		// Scaled and rounded as the records were, so that a value on an edge stays on it.
+		// Scale and round the edges like the records, so that a value on an edge stays on it.
 		const scaledEdges = Float32Array.from(edges[column]!, (edge) => scaled(edge, inputs.bounds, scale));
 		const mayBeMissing = inputs.fill !== undefined;
 		for (let row = 0, at = inputs.first; row < rows; row++, at += width)

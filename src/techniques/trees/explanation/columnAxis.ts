@@ -31,7 +31,7 @@ export interface ColumnAxis {
 const MAX_CATEGORIES = 10;
 /** An axis is stretched if this fraction of the records falls within this first part of it. */
 const CROWDED = { records: 0.7, part: 0.15 };
-/** Parts of the axis at which values end and missing ones begin. */
+/** The fractions of the axis at which the values end and the missing values begin. */
 const BESIDE_MISSING = [0.8, 0.89] as const;
 /**
  * The fraction of the axis by which the outer cells extend past the bounds. It keeps a cell visible that

@@ -20,7 +20,7 @@ export interface EffectAxis {
 }
 
 export interface Effect {
-	/** One, with a cell for each bin, or two. */
+	/** Either one axis, with a cell for each bin, or two axes. */
 	readonly axes: readonly EffectAxis[];
 	/** For each output, a row-major [first axis cells, second axis cells] matrix with mean zero. */
 	readonly scores: readonly (readonly number[])[];

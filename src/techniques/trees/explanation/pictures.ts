@@ -12,7 +12,7 @@ const MAX_BARS = 30;
 const PAGE = { columns: 3, panels: 12, most: 10 };
 const MARGIN_PX = 24;
 
-/** Names of the pages of curves. */
+/** Returns the file names of the pages of curves. */
 export function curveFiles(effects: readonly Effect[]): string[] {
 	const length = Math.min(PAGE.most, Math.ceil(effects.length / PAGE.panels));
 	return Array.from({ length }, (_, page) => (page === 0 ? "curves.svg" : `curves-${page + 1}.svg`));

@@ -38,7 +38,7 @@ export interface Term {
 export interface Leaf {
 	/** One for each output. */
 	readonly values: readonly number[];
-	/** Estimated number of the round's records that reached it. */
+	/** The estimated number of the round's records that reached this leaf. */
 	readonly records: number;
 }
 

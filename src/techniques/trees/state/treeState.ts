@@ -30,7 +30,7 @@ export interface Candidate extends Split {
 /** The measurements of one column so far. */
 export interface Surveyed {
 	readonly probes: readonly Probe[];
-	/** Over all those rounds: of each category, or of present and of missing values. */
+	/** The counts over all survey rounds so far: of each category, or of present and missing values. */
 	readonly counts: readonly number[];
 }
 
@@ -60,7 +60,7 @@ export interface TreeState {
 	readonly signalToNoise: number;
 	/** The terms of explainable boosting. The first has no axis and is the intercept. */
 	readonly terms: readonly MovingTerm[];
-	/** Moving average, for one output. */
+	/** The moving average of the squared gradient, per output. */
 	readonly squaredGradient: number;
 	/** The sums accumulated by the search for pairs. */
 	readonly pairSums: Float64Array;
@@ -72,7 +72,7 @@ export interface TreeState {
 }
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
-/** Whole numbers from 2^53 on are decoded as bigint. */
+/** Integers of 2^53 and above are decoded as bigint. */
 const number = z.union([z.number(), z.bigint().transform(Number)]);
 const numbers = z.array(number);
 const count = z.int().nonnegative();

@@ -13,7 +13,7 @@ export interface Boosting {
 	readonly spec: Pick<VerticalTreesJob, "model" | "training">;
 	readonly description: DatasetSchema;
 	readonly codes: Codes;
-	/** With a label for each row of the codes. */
+	/** The targets, with a label for each row of the codes. */
 	readonly targets: Targets;
 	readonly noise: TreeNoise;
 }

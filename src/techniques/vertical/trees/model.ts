@@ -34,7 +34,7 @@ export interface ModelPart {
 
 export interface VerticalTreesModel {
 	readonly classes: readonly string[];
-	/** The log-odds of the second of two classes, or a logit for each of more. */
+	/** One log-odds (of the second class) for two classes, and otherwise one logit per class. */
 	readonly intercept: readonly number[];
 	readonly parts: readonly ModelPart[];
 	/** The number of the job's organizations whose trees did not arrive. */

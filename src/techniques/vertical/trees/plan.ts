@@ -28,7 +28,7 @@ export interface VerticalTreesPlan {
 	readonly labelHolderMultiplier: number;
 }
 
-/** A contribution's level: what its organization drew noise for in that round. */
+/** The levels of a contribution, which state what its organization drew noise for in that round. */
 export const DRAWN = { nothing: 0, trees: 1, labelsAndTrees: 2 } as const;
 
 /** The limit exists because every round's state contains all organizations' trees. */

@@ -38,14 +38,15 @@ export function randomizedLabels(
 }
 
 /**
- * The scores that every organization's trees start from: the true classes' shares, estimated from randomized labels.
- * @returns the log-odds of the second of two classes, or a logit for each of more
+ * Returns the initial scores of every organization's trees. They reflect the true class shares, estimated
+ * from the randomized labels.
+ * @returns one log-odds for two classes, and otherwise one logit per class
  */
 export function interceptOf(labels: Uint8Array, classes: number, noiseProbability: number): number[] {
 	const counts = new Float64Array(classes);
 	for (const label of labels) counts[label]!++;
 	const byChance = (labels.length * noiseProbability) / classes;
-	// Smoothed by a standard deviation of the noise, so that a class which the noise hides is not ruled out.
+	// Smooth by one standard deviation of the noise, so that a class hidden by the noise is not ruled out.
 	const logits = Array.from(counts, (count) => Math.log(Math.max(0, count - byChance) + Math.sqrt(byChance)));
 	return classes === 2 ? [logits[1]! - logits[0]!] : logits;
 }

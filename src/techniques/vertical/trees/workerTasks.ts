@@ -67,7 +67,10 @@ function mayDraw({ spec, submitted: holdsLabels }: Organization, round: number):
 	return delay % 2 === 0 && delay <= spec.training.spareRounds;
 }
 
-/** @param received the randomized labels; undefined at the label holder, whose trees learn from the true ones */
+/**
+ * @param received the randomized labels; undefined at the label holder, whose trees learn from the true
+ *   labels
+ */
 function drawn(
 	{ spec, plan, description, submitted }: Organization,
 	dataset: Dataset<Floats>,

@@ -5,7 +5,7 @@
 import type { TableIndex } from "../../../../../crypto/mpc/products/selections.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 
-/** Tables double with each bit. */
+/** The maximum number of factors. Tables double in size with each bit. */
 const MAX_FACTORS = 4;
 
 export class BitIndices {

@@ -30,7 +30,7 @@ export function bitwiseProduct(field: Field, { left, right, shape }: Factors, fi
 	const factors = isSquare ? [left] : [left, right];
 	const terms = termsOf(field.lengthOf(left), shape);
 	const rightAt = field.lengthOf(left);
-	// Each entry of the reader's meets the owner's other factor.
+	// Pair each of the reader's entries with the owner's entry of the other factor.
 	const read = isSquare
 		? terms.left
 		: interleaved(

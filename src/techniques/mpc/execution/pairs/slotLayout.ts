@@ -66,7 +66,10 @@ export function costOf(passes: readonly Pass[]): number {
 	);
 }
 
-/** Each reply takes vectors of both factors, for these results alone. */
+/**
+ * Lays out a pass in which each reply combines vectors of both factors, and those vectors serve only its
+ * results.
+ */
 function resultsWithBoth({ count, rows, inner, columns, isSquare }: ProductGroup, slots: number): Pass {
 	const results = count * rows * columns;
 	const neighbours = Math.min(inner, Math.max(1, Math.floor(slots / results)));
@@ -98,10 +101,10 @@ function resultsWithBoth({ count, rows, inner, columns, isSquare }: ProductGroup
 }
 
 /**
- * Half of each result, with vectors of one factor, each of which serves several replies. A slot stands for one of the
- * factor's lines (a row of the left one, a column of the right one), a line of the other factor, and one of the elements
- * that are added up afterwards.
- * @returns undefined where too many replies would be under way at once
+ * Lays out a pass for half of each result, using vectors of one factor that each serve several replies. A
+ * slot corresponds to a line of that factor (a row of the left one, or a column of the right one), a line of
+ * the other factor, and one of the elements that are summed afterwards.
+ * @returns undefined if too many replies would be in progress at the same time
  */
 function resultsWithOne(group: ProductGroup, side: Side, slots: number): Pass | undefined {
 	const { count, rows, inner, columns } = group;

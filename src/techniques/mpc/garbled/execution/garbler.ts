@@ -69,7 +69,10 @@ export function* garble(
 	return { outputs: outputHashes(garbling, hash, circuit), common: sha256(...transcript) };
 }
 
-/** Hashes that vouch for the labels of the other garbler, and the labels of what this one holds. */
+/**
+ * Builds the message with the hashes that authenticate the other garbler's labels, and the labels of this
+ * garbler's inputs.
+ */
 function inputMessage(
 	garbling: Garbling,
 	numbers: readonly HeldNumbers[],

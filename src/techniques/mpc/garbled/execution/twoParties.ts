@@ -72,7 +72,7 @@ export function* garbleForOne(
 
 	const garbling = new Garbling(circuit, hashKeyOf(context), difference);
 	setInputs(garbling, theirs, zeros);
-	// The other side has these labels from the seed, too; they stand for this party's bits.
+	// The evaluator derives the same labels from the seed. They represent this party's bits.
 	setFrom(seed, garbling, ownNumbers);
 	for (const held of ownNumbers) garbling.fixInputs(held.first, ownBits(held, own));
 	const transcript = [context];

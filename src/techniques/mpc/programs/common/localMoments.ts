@@ -22,7 +22,9 @@ export const measures = z
 		"each column may appear only once",
 	);
 
-/** @param inputs the names that the circuit asks for, which show whether it is joined, noised or exact */
+/**
+ * @param inputs the input names that the circuit expects, which show whether it is joined, noised or exact
+ */
 export function localInputs(
 	columns: readonly Measure[],
 	limits: GroupLimits & { readonly where: readonly Condition[] },
@@ -49,7 +51,10 @@ function deviationsIn(records: QueryRecords, measured: Measure): (row: number) =
 	return (row) => (Number.isNaN(value(row)) ? Number.NaN : deviationOf(value(row), range));
 }
 
-/** The columns that this organization has, by records. Those of others, and missing values, are 0. */
+/**
+ * Returns this organization's columns, record by record. Other organizations' columns and missing values are
+ * 0.
+ */
 function localTable(
 	columns: readonly Measure[],
 	records: QueryRecords,

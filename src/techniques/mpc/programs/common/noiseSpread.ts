@@ -7,9 +7,9 @@ export interface Spread {
 }
 
 /**
- * @param values each with independent noise
- * @param deviation standard deviation of each value's noise, above 0
- * @param compute smooth within some deviations around the values; not finite where it has no answer
+ * @param values values with independent noise
+ * @param deviation the standard deviation of each value's noise, above 0
+ * @param compute must be smooth within a few deviations of the values, and non-finite where it has no answer
  */
 export function withSpread(
 	values: readonly number[],

@@ -55,7 +55,10 @@ export const COARSE_VALUES: AnswerWarning = {
 		"An earlier version computed this result from values rounded to 1/2048 of their bounds. If the bounds are much wider than the data, submit the job again.",
 };
 
-/** The fields of a result in place of a model whose training diverged. @param because says what to change */
+/**
+ * Returns the result fields that replace a model whose training diverged.
+ * @param because explains what to change
+ */
 export function diverged(because: string): {
 	readonly because: string;
 	readonly warnings: readonly AnswerWarning[];

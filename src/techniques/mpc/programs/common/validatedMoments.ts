@@ -31,7 +31,10 @@ export function momentBits(recordsPerSite: number): number {
 export type Moments<Vector> = Readonly<Record<"records" | "sums" | "products", Vector>>;
 
 export interface ValidatedMoments extends Moments<Numbers> {
-	/** No eigenvalue of [n, s; s, P] is below the negative of this, in units of the moments, whatever passed the check. */
+	/**
+	 * For any input that passes the check, no eigenvalue of [n, s; s, P] is below -tolerance, in the moments'
+	 * units.
+	 */
 	readonly tolerance: number;
 }
 

@@ -27,7 +27,7 @@ export interface ColumnSums {
 	readonly scatter: Numbers;
 	/** One public number. */
 	readonly padding: Numbers;
-	/** One number: the most that padding and rounding add to a sum of squares. */
+	/** A single number that bounds what padding and rounding add to a sum of squares. */
 	readonly error: Numbers;
 }
 

@@ -34,7 +34,7 @@ const WORKING_BITS = 24;
 const OPENED_BITS = 14;
 /** A sum of squares that is this many times its error gives a correlation to three decimals. */
 const MIN_PRECISE = 2048;
-/** Standard deviations of its noise that a variance needs for the delta method to hold. */
+/** The delta method holds only if a variance is at least this many standard deviations of its noise. */
 const MIN_DEVIATIONS = 5;
 
 export const correlation: Program<Choice> = {
@@ -71,7 +71,7 @@ export const correlation: Program<Choice> = {
 	},
 };
 
-/** Rounds: two comparisons, one after the other, and about 25. */
+/** Rounds: two sequential comparisons, plus about 25. */
 function openCorrelations(circuit: StageCircuit, choice: Choice): void {
 	const count = choice.columns.length;
 	const { scatter, error, enough } = sumColumns(circuit, count, choice);

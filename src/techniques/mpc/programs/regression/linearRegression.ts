@@ -95,7 +95,7 @@ function columnsOf({ features, target }: Choice): readonly Measure[] {
 	return [...features, target];
 }
 
-/** Rounds: two comparisons, one after the other, and about 100. */
+/** Rounds: two sequential comparisons, plus about 100. */
 function openSolution(circuit: StageCircuit, choice: Choice): void {
 	const count = choice.features.length;
 	const { records, sums, scatter, padding, error, enough } = sumColumns(circuit, count + 1, choice);

@@ -5,7 +5,7 @@ import { columnList, type Revealed } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { type Measure, NOISED_BITS } from "../common/localMoments.ts";
 
-/** The most that one record adds to a noised sum. */
+/** One record's maximum contribution to a noised sum. */
 const UNITS = 2 ** (2 * NOISED_BITS);
 
 /** Opens all sums with noise: one record moves the number of records, each sum and each product by 1 at most. */

@@ -28,7 +28,7 @@ interface Solution {
 	/** Each column's centered sum of squares, including the padding. */
 	readonly squares: readonly number[];
 	readonly padding: number;
-	/** The most that padding and rounding add to a sum of squares. */
+	/** An upper bound on what padding and rounding add to a sum of squares. */
 	readonly error: number;
 	/** The standardized slope of each feature. */
 	readonly slopes: readonly number[];

@@ -130,7 +130,7 @@ function openTree(circuit: StageCircuit): void {
 	circuit.output("tree", circuit.noised("tree", tree, TREE_UNITS * Math.sqrt(TREE_LEVELS)));
 }
 
-/** Rounds: two comparisons, one after the other, and 3. */
+/** Rounds: two sequential comparisons, plus 3. */
 function openCells(circuit: StageCircuit, choice: Choice): void {
 	const { fractions, minimumRecords } = choice;
 	// Share per-cell counts, because the search below selects a single part only if the cumulative counts never

@@ -42,7 +42,8 @@ function curveOf(ends: Float64Array, intervals: number, deviation: number): Nois
 	let ambiguity = 0;
 	let isAmbiguous = false;
 	const values = Array.from({ length: intervals }, (_, interval) => {
-		// Negative counts stay: raising them to 0 would add events in every empty interval, and bias the curve downward.
+		// Keep negative counts. Raising them to 0 would add events to every empty interval and bias the curve
+		// downward.
 		const [n, events] = [atRisk[interval]!, ends[interval]!];
 		const noise = deviation * Math.sqrt(2 * (intervals - interval));
 		const left = n - events;

@@ -13,14 +13,14 @@ import type { SurvivalChoice } from "./survivalKeys.ts";
 const WORKING_BITS = 23;
 export const CURVE_BITS = 10;
 export const TEST_BITS = 24;
-/** Squares of sums that a root is taken of. */
+/** The maximum width, in bits, of the squared sums whose root is taken. */
 const SQUARE_BITS = 61;
 /** The result warns if the order of events and censorings within cells could change a curve by this much. */
 export const MAX_AMBIGUITY = 0.005;
 /** Below 2^-6, the variance of the log-rank statistic counts as 0. */
 const MIN_VARIANCE_BITS = 6;
 
-/** Rounds: four comparisons, one after another, and about 25. */
+/** Rounds: four sequential comparisons, plus about 25. */
 export function openCurves(circuit: StageCircuit, choice: SurvivalChoice): void {
 	const groups = groupsOf(choice).length;
 	const { points, parts, cells } = gridOf(choice, false);
@@ -40,7 +40,8 @@ export function openCurves(circuit: StageCircuit, choice: SurvivalChoice): void 
 		prefixProducts(quotient(events, observed, WORKING_BITS, 1).negated().plus(1), cells).at(
 			atPoints((point) => point * parts),
 		);
-	// The true curve lies between these, whose censorings all follow the events of their cell, or all precede them.
+	// The true curve lies between these two, in which a cell's censorings either all follow its events or all
+	// precede them.
 	const [upper, lower] = [curvesAmong(atRisk), curvesAmong(counts(atRisk.minus(inside)))];
 	const entering = atRisk.at(atPoints((point) => Math.max(0, (point - 1) * parts + 1)));
 	const shown = isAtLeast(entering, [BigInt(choice.minimumRecords)]);

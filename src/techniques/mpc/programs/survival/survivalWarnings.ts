@@ -3,7 +3,10 @@ import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import { aboutColumns } from "../common/resultWarnings.ts";
 import { MAX_AMBIGUITY } from "./survivalCircuit.ts";
 
-/** The share of those at risk whose events may fall into one cell. Tying that many moves z by about 0.06. */
+/**
+ * The maximum share of those at risk whose events may fall into one cell. That many ties move z by about
+ * 0.06.
+ */
 const MAX_TIED_SHARE = 0.2;
 /**
  * The smallest drop in a curve that counts. It keeps the last few records of a curve from triggering the

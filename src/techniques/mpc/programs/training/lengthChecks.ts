@@ -40,8 +40,9 @@ function compareLengths(x: Numbers, n: number, bound: number, elementBits: numbe
 }
 
 /**
- * The low bits that a rounding spoils. Its standard deviation is one unit among five parties and doubles with every two
- * more, to 31 units among 16. Above that, roundings use shared bits and are off by one unit at most.
+ * Returns the number of low bits that rounding corrupts. The error's standard deviation is one unit among
+ * five parties and doubles with every two more, up to 31 units among 16. Above that, rounding uses shared
+ * bits and is off by at most one unit.
  */
 export function guardBits(parties: number): number {
 	return parties > MAX_PARTIES_WITH_INTEGERS ? 0 : Math.max(0, Math.floor((parties - 5) / 2));

@@ -11,12 +11,15 @@ import { guardBits } from "./lengthChecks.ts";
 import { FINE_BITS, fineInputs } from "./logisticRows.ts";
 import { featureNames, localRows, rowsOf, trainingKeys } from "./trainingRecords.ts";
 
-/** The penalty of a classifier whose job states none, and the least one that the approximate solvers can work with. */
+/** The classifier's default penalty, which is also the smallest that the approximate solvers support. */
 export const CLASSIFIER_L2 = 0.001;
-/** Enough for an outcome in one record of a thousand. */
+/** Enough steps for an outcome that occurs in one record out of a thousand. */
 export const IRLS_STEPS = 12;
 export const APPROXIMATE_STEPS = 10;
-/** Elements of vectors up to which `irls` is the default: its largest message then fits the default limit of 128 MiB. */
+/**
+ * The maximum number of vector elements for which `irls` is the default. Its largest message then fits the
+ * default limit of 128 MiB.
+ */
 const MAX_IRLS_ELEMENTS = 15e6;
 /** A product between two parties takes about this many times the work of one among three. */
 const TWO_PARTY_COST = 5.5;

@@ -162,7 +162,7 @@ function boundedModel(model: Numbers): Numbers {
 	return model.within(-MAX_COEFFICIENT, MAX_COEFFICIENT);
 }
 
-/** Whether all coefficients are within their bound, with room for rounding. */
+/** Whether all coefficients are within their bound, with a margin for rounding. */
 function areModerate(model: Numbers): Bits {
 	const limit = BigInt(MAX_COEFFICIENT - 2);
 	// A number between the two thresholds passes exactly one.
@@ -171,9 +171,10 @@ function areModerate(model: Numbers): Bits {
 }
 
 /**
- * Whether the sum of fourth powers is below bound^4, which bounds every element. That takes two comparisons in all, where
- * the largest element would take one for each. The first one makes room for the squares.
- * @param longest the most that the Euclidean length can be
+ * Whether the sum of fourth powers is below bound^4, which bounds every element. This needs two comparisons
+ * in total, whereas finding the largest element would need one per element. The first comparison ensures that
+ * the squares fit.
+ * @param longest an upper bound on the Euclidean norm
  */
 function areWithin(x: Numbers, bound: number, longest: number): Bits {
 	const isBelow = (sum: Numbers, limit: number) =>

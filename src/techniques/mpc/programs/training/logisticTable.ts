@@ -9,7 +9,10 @@ import { COEFFICIENT_BITS } from "./logisticNewton.ts";
 import { FINE_BITS } from "./logisticRows.ts";
 import { FEATURE_BITS, featureNames, rowsOf } from "./trainingRecords.ts";
 
-/** Above this spread, the solver's damping and least weight may change a standard error by more than a few percent. */
+/**
+ * Above this spread, the solver's damping and minimum weight may change a standard error by more than a few
+ * percent.
+ */
 const MAX_SPREAD = 2 ** 18;
 /** The share by which rounding a feature may shrink its coefficient without a warning. */
 const MAX_ATTENUATION = 0.01;

@@ -239,7 +239,7 @@ function trained(
 	return { hidden, outputs, isBounded: holdsAlways(checks) };
 }
 
-/** A rounded matrix product. Sums over large batches may be too wide for the cheap rounding. */
+/** Computes a rounded matrix product. Sums over large batches may be too wide for the cheap rounding. */
 function gradientOf(
 	left: Numbers,
 	...[right, shape, fraction, magnitude]: Required<Parameters<Numbers["matrixTimes"]>>

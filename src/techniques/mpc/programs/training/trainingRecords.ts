@@ -53,7 +53,7 @@ export interface TrainingChoice {
 
 /** Bits of a feature. */
 export const FEATURE_BITS = 12;
-/** The fewest rows of each organization in a batch. */
+/** The minimum number of rows from each organization in a batch. */
 const MIN_BATCH_ROWS = 4;
 
 export function hasFullBatches({

@@ -280,7 +280,7 @@ function reachOf(
 	// With adaptive clipping, the update is in units of the norm and comes with half a count.
 	const norm =
 		privacy.clipping === "adaptive" ? Math.sqrt(1 + (withinUnit * withinUnit) / 4) : privacy.clippingNorm;
-	// A whole update is clipped in double precision: its norm is off by less than a float32's rounding.
+	// A whole update is clipped in double precision, so the error in its norm is below float32 rounding.
 	if (privacy.unit === "client") return { clippingNorm: norm * (1 + 2 ** -24), perSiteBound: 1 };
 	const perSiteBound = Math.max(MIN_LOCAL_BATCH, batch / 2);
 	const clippingNorm = reachOfRecord(norm, batch, compression?.rotated === true);

@@ -4,7 +4,7 @@ import type { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
 import { requireSafeOpenings } from "../../../mpc/openingCheck.ts";
 
 /**
- * Builds a rule's circuit, and refuses it if it would open anything of an update before its outputs.
+ * Builds a rule's circuit, and rejects it if it would reveal anything about an update before its outputs.
  * @throws AlthingError `mpc.malformed_program`
  */
 export function checked(builder: CircuitBuilder): Circuit {

@@ -42,7 +42,7 @@ export const sharedMultiKrum: SharedRule = {
 		return [checked(circuit)];
 	},
 	inputs: (shape, vector) => {
-		// A vector that is too long would have its honest owner named as a cheater.
+		// A vector that is too long would get its honest owner blamed for cheating.
 		const norm = Math.sqrt(vector.reduce((sum, value) => sum + value * value, 0));
 		const scale = unitsOf(shape) / Math.max(1, norm);
 		// Stochastic rounding keeps values below one unit unbiased.

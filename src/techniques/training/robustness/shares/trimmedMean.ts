@@ -24,7 +24,7 @@ export const sharedTrimmedMean: SharedRule = {
 		const circuit = new CircuitBuilder("p61", parties);
 		sumMetrics(circuit, shape);
 		const values = Array.from({ length: sites }, (_, party) => circuit.input(party, VALUES, length, RANGE));
-		// The values of one coordinate side by side.
+		// Arrange the values of each coordinate next to each other.
 		const byCoordinate = Array.from({ length: length * sites }, (_, place) => {
 			return (place % sites) * length + Math.floor(place / sites);
 		});
