@@ -46,7 +46,7 @@ export interface AllocationState {
 	readonly level: number;
 	/** The lowest loss released so far; absent before the first evaluation. */
 	readonly leastLoss?: number;
-	/** The number of evaluations since the last progress. */
+	/** The number of evaluations since the last progress or change of level. */
 	readonly stalled: number;
 }
 
