@@ -9,11 +9,14 @@
  * The client imports only types from the method registry, so commands start without loading the server. A
  * problem document is thrown as an {@link AlthingError} with the same code, message and facts.
  */
-import { request as httpRequest, type IncomingMessage } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
 import type { NodeEvent, ProblemDocument } from "../api/call.ts";
 import { sseEvents } from "./eventStreamReader.ts";
 import type { MethodName, ParamsOf, ResultOf } from "./methods/index.ts";
+
+// Importing node:http evaluates its lazy exports and loads all of `fetch`: 50 ms of a 200 ms CLI command.
+const { request: httpRequest } = process.getBuiltinModule("node:http");
 
 export type Endpoint = { readonly socketPath: string } | { readonly url: string };
 
