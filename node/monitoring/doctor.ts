@@ -160,14 +160,14 @@ async function files(
 		);
 		if (reason === undefined) continue;
 		lost.push({
-			name: `data set ${name}`,
+			name: `dataset ${name}`,
 			state: "failed",
 			detail: `its file ${path} ${reason}`,
 			remedy: `restore the file and make it readable by this user, or remove the dataset: althing data rm ${name}`,
 		});
 	}
 	const all = {
-		name: "data sets",
+		name: "datasets",
 		state: "ok",
 		detail: `${datasets.length} registered; their files can be read`,
 	} as const;

@@ -16,7 +16,7 @@ import type {
 import { exclusionOf, standingOf } from "./attestations.ts";
 import { CATALOGS } from "./catalogs/catalog.ts";
 import { CHECKS, type CheckId } from "./checks/allChecks.ts";
-import { type Examined, verdictOf } from "./checks/check.ts";
+import { type Examined, type Phrasing, verdictOf } from "./checks/check.ts";
 import { Evidence } from "./evidence/evidence.ts";
 import { subjectsOf } from "./evidence/subjects.ts";
 
@@ -34,7 +34,11 @@ export function assess(entries: Iterable<Entry>, request: AssessmentRequest): As
  * Assesses evidence gathered from a stream of entries.
  * @param log evidence for the period in the request's scope
  */
-export function assessEvidence(log: Evidence, request: AssessmentRequest): Assessment {
+export function assessEvidence(
+	log: Evidence,
+	request: AssessmentRequest,
+	phrasing: Phrasing = "current",
+): Assessment {
 	const { laws, scope } = request;
 	const integrity: LogIntegrity =
 		log.flaw === undefined ? request.integrity : { verified: false, problem: log.flaw };
@@ -48,7 +52,7 @@ export function assessEvidence(log: Evidence, request: AssessmentRequest): Asses
 		integrity,
 		...(organization === undefined ? {} : { organization }),
 		laws: LAWS.filter((law) => laws.includes(law)).map((law) =>
-			assessLaw({ ...subjects, log, law }, integrity, results),
+			assessLaw({ ...subjects, log, law, phrasing }, integrity, results),
 		),
 	};
 }

@@ -1,7 +1,7 @@
 /** Access control checks: tokens, dashboard sessions and failed authentication. */
 import type { FactsOf } from "../../audit/entry.ts";
 import { DAY_MS, type Evidence } from "../evidence/evidence.ts";
-import { type Case, type Check, isStale, judged, latestState, unknown } from "./check.ts";
+import { type Case, type Check, isStale, judged, latestState, reworded, unknown } from "./check.ts";
 
 const NO_TOKEN = "No token but the data directory's own was observed lately: see `althing token create`.";
 const DORMANT_DAYS = 90;
@@ -86,7 +86,8 @@ export const accessChecks = {
 				createdAt < began.time
 			)
 				return unknown(name, "it is older than the log", began);
-			return judged(name, created?.facts.role !== role && `nobody granted it the role ${role}`, created);
+			const problem = reworded(`no entry grants it the role ${role}`, `nobody granted it the role ${role}`);
+			return judged(name, created?.facts.role !== role && problem, created);
 		}),
 	},
 	"access.dormant": {

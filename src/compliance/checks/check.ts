@@ -1,7 +1,7 @@
 /**
  * The framework for compliance checks. A check applies one rule to every case in scope, and passes only if
  * there are cases and the rule holds for all of them. Its texts appear in reports: see
- * ../reporting/firstWording.ts before changing any.
+ * ../reporting/secondWording.ts before changing any.
  */
 
 import type { Law } from "../../audit/declarations/laws.ts";
@@ -18,6 +18,8 @@ const OBSERVATION_VALID_DAYS = 2;
 export interface Examined extends Subjects {
 	readonly log: Evidence;
 	readonly law: Law;
+	/** Which text of a reworded phrase the findings use. */
+	readonly phrasing: Phrasing;
 }
 
 export interface Check {
@@ -34,23 +36,33 @@ export interface Check {
 
 type Citation = { readonly index: number } | EntryRange | undefined;
 
+/** Reports in wording versions 1 and 2 use the `earlier` text. */
+export type Phrasing = "current" | "earlier";
+export type Phrase = string | Readonly<Record<Phrasing, string>>;
+
+/** A finding contains user-chosen names, so its wording has to be selected before it is assembled. */
+export function reworded(current: string, earlier: string): Phrase {
+	return { current, earlier };
+}
+
 export interface Case {
 	readonly outcome: CheckResult["outcome"];
-	readonly text: string;
+	readonly subject: string;
+	readonly reason?: Phrase;
 	readonly cited: readonly Citation[];
 }
 
 /** A description of the problem, or false if there is none. */
-export type Problem = string | false;
+export type Problem = Phrase | false;
 
 export function judged(subject: string, problem: Problem, ...cited: Citation[]): Case {
 	return problem === false
-		? { outcome: "passed", text: subject, cited }
-		: { outcome: "failed", text: `${subject}: ${problem}`, cited };
+		? { outcome: "passed", subject, cited }
+		: { outcome: "failed", subject, reason: problem, cited };
 }
 
-export function unknown(subject: string, why: string, ...cited: Citation[]): Case {
-	return { outcome: "no_evidence", text: `${subject}: ${why}`, cited };
+export function unknown(subject: string, reason: Phrase, ...cited: Citation[]): Case {
+	return { outcome: "no_evidence", subject, reason, cited };
 }
 
 /** Returns a problem that lists the items found, or false if there are none. */
@@ -90,7 +102,7 @@ export function verdictOf(
 	const { failed, no_evidence, passed } = Object.groupBy(check.cases(examined), ({ outcome }) => outcome);
 	const cases = failed ?? no_evidence ?? passed;
 	if (cases === undefined) return { outcome: "no_evidence", finding: check.none, entries: [] };
-	const named = firstFew([...new Set(cases.map(({ text }) => text))], "; ");
+	const named = firstFew([...new Set(cases.map((one) => caseText(one, examined.phrasing)))], "; ");
 	const entries = rangesOf(cases.flatMap(({ cited }) => cited));
 	if (cases === failed && examined.log.activities.size + examined.log.all("data.added").length === 0)
 		return { outcome: "no_evidence", finding: `Will fail once there are records, for ${named}.`, entries };
@@ -104,6 +116,11 @@ export function verdictOf(
 			entries,
 		};
 	return { outcome: "passed", finding: `Holds for ${named}.`, entries };
+}
+
+function caseText({ subject, reason }: Case, phrasing: Phrasing): string {
+	if (reason === undefined) return subject;
+	return `${subject}: ${typeof reason === "string" ? reason : reason[phrasing]}`;
 }
 
 function firstFew(texts: readonly string[], separator: string): string {

@@ -4,11 +4,11 @@ import type { Statement } from "../../audit/declarations/statement.ts";
 import type { Entry } from "../../audit/entry.ts";
 import { afterDayMs } from "../evidence/deadlines.ts";
 import type { Evidence } from "../evidence/evidence.ts";
-import { anyOf, type Case, type Check, isStale, judged, unknown } from "./check.ts";
+import { anyOf, type Case, type Check, isStale, judged, type Phrase, reworded, unknown } from "./check.ts";
 import { namesIdentifier, namesPlaceOrDay } from "./identifiers.ts";
 import { eachJob } from "./jobs.ts";
 
-const NO_DATA = "No data set is in scope.";
+const NO_DATA = "No dataset is in scope.";
 const NO_USE = "No records were read in scope.";
 
 /** @param judge receives the dataset's latest registration */
@@ -29,6 +29,10 @@ function eachUse(judge: (name: string, use: Entry<"data.used">, log: Evidence) =
 		activities.flatMap(({ name, uses }) => uses.map((use) => judge(name, use, log)));
 }
 
+function notStated(keys: string): Phrase {
+	return reworded(`${keys} not stated`, `nobody has stated ${keys}`);
+}
+
 /** A missing statement counts as no evidence, not as a failure. */
 function stated(keysOf: (statement: Statement) => readonly (keyof Statement)[]): Check["cases"] {
 	return eachDataset((name, added, log) => {
@@ -36,7 +40,7 @@ function stated(keysOf: (statement: Statement) => readonly (keyof Statement)[]):
 		const statement = entry?.facts ?? {};
 		const missing = keysOf(statement).filter((key) => statement[key] === undefined);
 		return missing.length > 0
-			? unknown(name, `nobody has stated ${missing.join(", ")}`, entry ?? added)
+			? unknown(name, notStated(missing.join(", ")), entry ?? added)
 			: judged(name, false, entry);
 	});
 }
@@ -62,7 +66,7 @@ function isFullyNamed(added: Entry<"data.added">, log: Evidence): boolean {
 export const dataChecks = {
 	"data.legal_basis": {
 		evidence: "cfg.dataset.policy",
-		text: "The statement of each data set names a legal basis, says whether there are special categories, and names an Article 9(2) condition if there are.",
+		text: "The statement of each dataset names a legal basis, says whether there are special categories, and names an Article 9(2) condition if there are.",
 		none: NO_DATA,
 		cases: stated(({ specialCategories = [] }) => [
 			"legalBasis",
@@ -71,30 +75,30 @@ export const dataChecks = {
 	},
 	"data.hipaa_permission": {
 		evidence: "cfg.dataset.policy",
-		text: "The statement of each data set names what permits its use under HIPAA, or that it is de-identified.",
+		text: "The statement of each dataset names what permits its use under HIPAA, or that it is de-identified.",
 		none: NO_DATA,
 		cases: stated(() => ["hipaaPermission"]),
 	},
 	"data.register": {
 		evidence: "inv.ropa",
-		text: "The statement of each data set has purpose, categories of people and of data, transfers and retention.",
+		text: "The statement of each dataset has purpose, categories of people and of data, transfers and retention.",
 		none: NO_DATA,
 		cases: stated(() => ["purpose", "subjects", "categories", "transfers", "retainUntil"]),
 	},
 	"data.retention_stated": {
 		evidence: "cfg.retention",
-		text: "The statement of each data set has a last day of retention.",
+		text: "The statement of each dataset has a last day of retention.",
 		none: NO_DATA,
 		cases: stated(() => ["retainUntil"]),
 	},
 	"data.retention_kept": {
 		evidence: "meas.retention",
-		text: "No data set stayed registered beyond the last day of retention in its latest statement.",
+		text: "No dataset stayed registered beyond the last day of retention in its latest statement.",
 		none: NO_DATA,
 		cases: eachDataset((name, added, log) => {
 			const statement = log.latest("processing.stated", name);
 			const lastDay = statement?.facts.retainUntil;
-			if (lastDay === undefined) return unknown(name, "nobody has stated retainUntil", added);
+			if (lastDay === undefined) return unknown(name, notStated("retainUntil"), added);
 			const removed = removalOf(added, log);
 			const heldUntilMs = removed === undefined ? log.asOfMs : Date.parse(removed.time);
 			const isLate = heldUntilMs >= afterDayMs(lastDay);
@@ -103,7 +107,7 @@ export const dataChecks = {
 	},
 	"data.purpose": {
 		evidence: "log.data.access",
-		text: "Whenever a job, query or tuning run read a data set, the statement then in force named a purpose.",
+		text: "Whenever a job, query or tuning run read a dataset, the statement then in force named a purpose.",
 		none: NO_USE,
 		cases: eachUse((name, use, log) => {
 			const statement = log.all("processing.stated", use.dataset).findLast(({ index }) => index < use.index);
@@ -114,7 +118,7 @@ export const dataChecks = {
 	},
 	"data.columns": {
 		evidence: "meas.columns",
-		text: "The columns logged for each reading are among those that the data set was registered with.",
+		text: "The columns logged for each reading are among those that the dataset was registered with.",
 		none: NO_USE,
 		cases: eachUse((name, use, log) => {
 			const added = log.all("data.added", use.dataset).findLast(({ index }) => index < use.index);
@@ -137,8 +141,8 @@ export const dataChecks = {
 	},
 	"data.safe_harbor": {
 		evidence: "meas.identifiers",
-		text: "No data set declared as safe harbor has a column whose English name suggests an identifier, a small geographic area or a date, a feature of type date, or an age with a bound above 90. Cell values are not read.",
-		none: "No data set in scope is declared as safe harbor.",
+		text: "No dataset declared as safe harbor has a column whose English name suggests an identifier, a small geographic area or a date, a feature of type date, or an age with a bound above 90. Cell values are not read.",
+		none: "No dataset in scope is declared as safe harbor.",
 		cases: eachDataset((name, added, log) => {
 			if (!added.facts.safeHarbor) return [];
 			const observed = observationOf(added, log);
@@ -154,8 +158,8 @@ export const dataChecks = {
 	},
 	"data.unlinked": {
 		evidence: "log.job",
-		text: "No job on a data set declared as safe harbor matched records by their keys, as set intersections and all jobs on joined columns do.",
-		none: "No job in scope used a data set declared as safe harbor.",
+		text: "No job on a dataset declared as safe harbor matched records by their keys, as set intersections and all jobs on joined columns do.",
+		none: "No job in scope used a dataset declared as safe harbor.",
 		cases: eachJob(({ name, uses: [use] }, proposed, { log }) => {
 			const added = use && log.all("data.added", use.dataset).findLast(({ index }) => index < use.index);
 			if (!added?.facts.safeHarbor) return [];
@@ -164,19 +168,23 @@ export const dataChecks = {
 	},
 	"data.unchanged": {
 		evidence: "meas.quality",
-		text: "The file of each registered data set has the same size and modification time as when it was validated against its schema.",
+		text: "The file of each registered dataset has the same size and modification time as when it was validated against its schema.",
 		none: NO_DATA,
 		cases: eachDataset((name, added, log) => {
 			if (removalOf(added, log) !== undefined) return [];
 			const observed = observationOf(added, log);
 			return observed?.facts.unchanged === undefined || isStale(log, observed)
-				? unknown(name, "no local file of it was observed lately", added)
+				? unknown(
+						name,
+						reworded("no local file was observed recently", "no local file of it was observed lately"),
+						added,
+					)
 				: judged(name, !observed.facts.unchanged && "its file has changed or is gone", added, observed);
 		}),
 	},
 	"erasure.withdrawn": {
 		evidence: "log.erase",
-		text: "After each erasure order, the data set was removed and was not read unless it was registered again. Files and models are not examined.",
+		text: "After each erasure order, the dataset was removed and was not read unless it was registered again. Files and models are not examined.",
 		none: "No erasure was ordered in scope.",
 		cases: ({ log, datasets }) =>
 			datasets.flatMap((name) =>

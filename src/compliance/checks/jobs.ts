@@ -4,7 +4,7 @@ import type { Entry } from "../../audit/entry.ts";
 import { exactStated } from "../../audit/statedDisclosure.ts";
 import type { Activity, RoundRule } from "../evidence/activity.ts";
 import { hidesInputsIn } from "../evidence/safeguards.ts";
-import { type Case, type Check, type Examined, judged, unknown } from "./check.ts";
+import { type Case, type Check, type Examined, judged, reworded, unknown } from "./check.ts";
 
 const NO_JOB = "No job ran in scope.";
 const AUDIT_VALID_DAYS = 365;
@@ -88,7 +88,8 @@ export const jobChecks = {
 		none: NO_JOB,
 		cases: eachJob(({ name }, proposed) => {
 			const { privacy, disclosure } = proposed.facts;
-			if (privacy === undefined) return judged(name, "it promises none", proposed);
+			if (privacy === undefined)
+				return judged(name, reworded("it has no such guarantee", "it promises none"), proposed);
 			const isPartlyExact = exactStated(disclosure).length > 0;
 			return judged(name, isPartlyExact && "it also has exact disclosures", proposed);
 		}),
@@ -123,7 +124,7 @@ export const jobChecks = {
 	},
 	"data.use_logged": {
 		evidence: "log.data.access",
-		text: "Each release with this organization's contribution follows an entry that names the data set and the columns read.",
+		text: "Each release with this organization's contribution follows an entry that names the dataset and the columns read.",
 		none: "Nothing was released in scope.",
 		cases: ({ activities }) =>
 			activities.flatMap((activity) => {
@@ -160,13 +161,13 @@ export const jobChecks = {
 	},
 	"privacy.audited": {
 		evidence: "meas.dp.audit",
-		text: `For each data set used, a privacy audit within the last ${AUDIT_VALID_DAYS} days searched for canaries in the aggregates of a trial training run. It used enough canaries to be able to refute the claimed epsilon, and no such audit refuted it. This is not a proof of privacy.`,
+		text: `For each dataset used, a privacy audit within the last ${AUDIT_VALID_DAYS} days searched for canaries in the aggregates of a trial training run. It used enough canaries to be able to refute the claimed epsilon, and no such audit refuted it. This is not a proof of privacy.`,
 		none: NO_JOB,
 		cases: audits("sums"),
 	},
 	"privacy.membership": {
 		evidence: "meas.mia",
-		text: `For each data set used, a privacy audit within the last ${AUDIT_VALID_DAYS} days ran a membership inference attack on the final model of a trial training run. It used enough canaries to be able to refute the claimed epsilon, and no such audit refuted it. Released models are not attacked.`,
+		text: `For each dataset used, a privacy audit within the last ${AUDIT_VALID_DAYS} days ran a membership inference attack on the final model of a trial training run. It used enough canaries to be able to refute the claimed epsilon, and no such audit refuted it. Released models are not attacked.`,
 		none: NO_JOB,
 		cases: audits("model"),
 	},
@@ -181,7 +182,14 @@ export const jobChecks = {
 				.map((exported) => {
 					const job = log.activities.get(exported.job ?? "");
 					return job?.proposed === undefined || exported.actor === undefined
-						? unknown(exported.facts.file, "its job or its taker is not in the log", exported)
+						? unknown(
+								exported.facts.file,
+								reworded(
+									"its job or the token that exported it is not in the log",
+									"its job or its taker is not in the log",
+								),
+								exported,
+							)
 						: judged(job.name, false, job.proposed, exported);
 				}),
 	},

@@ -1,7 +1,7 @@
 /** Checks of the node's configuration, and of what it has observed of its storage, its network and its cryptography. */
 import { z } from "zod";
 import { PASSPHRASE_COST } from "../../../crypto/primitives/passphraseEncryption.ts";
-import { anyOf, type Check, judged, latestState, type Problem, unknown } from "./check.ts";
+import { anyOf, type Check, judged, latestState, type Problem, reworded, unknown } from "./check.ts";
 
 const NOT_OBSERVED = "The node has not observed it yet.";
 const NOT_STARTED = "The log has no start of the node.";
@@ -50,11 +50,16 @@ export const safeguardChecks = {
 	},
 	"policy.data_sets": {
 		evidence: "cfg.defaults",
-		text: "The policy lists the data sets that jobs may use, or does not approve other organizations' jobs automatically.",
+		text: "The policy lists the datasets that jobs may use, or does not approve other organizations' jobs automatically.",
 		none: NOT_STARTED,
 		cases: configured(
 			({ policy }) =>
-				policy.autoApproveJobs && policy.dataSets === "all" && "jobs on any data set are approved unseen",
+				policy.autoApproveJobs &&
+				policy.dataSets === "all" &&
+				reworded(
+					"jobs on any dataset are approved without review",
+					"jobs on any data set are approved unseen",
+				),
 		),
 	},
 	"network.rpc": {
@@ -105,7 +110,7 @@ export const safeguardChecks = {
 	},
 	"storage.sealed": {
 		evidence: "meas.plaintext.scan",
-		text: "Strings known to be stored (salts of the newest entries, paths of data sets) do not appear in plaintext in the last MiB of the journal, its archive, or the eight newest index files. Models, data files and results are not searched.",
+		text: "Strings known to be stored (salts of the newest entries, paths of datasets) do not appear in plaintext in the last MiB of the journal, its archive, or the eight newest index files. Models, data files and results are not searched.",
 		none: NOT_OBSERVED,
 		cases: ({ log }) => latestState(log, "observed.storage", ({ facts }) => anyOf("found in", facts.inClear)),
 	},

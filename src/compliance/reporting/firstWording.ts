@@ -1,11 +1,12 @@
 /**
  * The original text of the report sentences that have been rewritten. A report is verified by regenerating it byte for
- * byte, so one whose recipe has no `wording` must come out with these texts. Both tables are frozen. Changing any
- * other text of a report, including a check's finding, requires a new wording version.
+ * byte, so one whose recipe has no `wording` must come out with these texts. Both tables are frozen. All its other
+ * texts are those of version 2 (secondWording.ts).
  */
 import type { Assessment, CheckResult } from "../assessment.ts";
 import { CHECKS, type CheckId } from "../checks/allChecks.ts";
 import type { Recipe } from "./recipe.ts";
+import { inSecondWording, phrasingOf } from "./secondWording.ts";
 
 const FIRST_PHRASES = {
 	notice:
@@ -98,18 +99,22 @@ export function worded({ wording }: Recipe, phrase: keyof typeof FIRST_PHRASES, 
 	return wording === undefined ? FIRST_PHRASES[phrase] : current;
 }
 
-/** Returns the assessment with its checks described in the recipe's wording. Outcomes and citations do not change. */
-export function wordedAssessment({ wording }: Recipe, assessment: Assessment): Assessment {
-	if (wording !== undefined) return assessment;
+/** Returns the assessment in the recipe's wording. Outcomes and citations do not change. */
+export function wordedAssessment(recipe: Recipe, assessment: Assessment): Assessment {
+	if (phrasingOf(recipe) === "current") return assessment;
 	const laws = assessment.laws.map((law) => ({
 		...law,
-		controls: law.controls.map((control) => ({ ...control, checks: control.checks.map(inFirstWording) })),
+		controls: law.controls
+			.map(inSecondWording)
+			.map((control) =>
+				recipe.wording === undefined ? { ...control, checks: control.checks.map(inFirstWording) } : control,
+			),
 	}));
 	return { ...assessment, laws };
 }
 
 function inFirstWording(check: CheckResult): CheckResult {
 	const id = check.id as CheckId;
-	const { text = check.text, none = CHECKS[id].none } = FIRST_CHECKS[id] ?? {};
+	const { text = check.text, none = check.finding } = FIRST_CHECKS[id] ?? {};
 	return { ...check, text, finding: check.finding === CHECKS[id].none ? none : check.finding };
 }

@@ -9,7 +9,9 @@ import { digest } from "../../audit/entryTypes/facts.ts";
 import { CSV_TABLES, REPORT_FORMATS } from "./formats.ts";
 
 /** The wording version of new reports. */
-export const WORDING = 2;
+export const WORDING = 3;
+/** The wording versions that a recipe can name. */
+export const WORDINGS = [2, WORDING] as const;
 
 const name = z.string().min(1).max(256);
 
@@ -17,7 +19,7 @@ const recipeSchema = z.strictObject({
 	/** The release that generates the report. Other releases may have different checks and wording. */
 	software: name,
 	/** Absent in reports with the first wording (firstWording.ts). */
-	wording: z.literal(WORDING).optional(),
+	wording: z.literal(WORDINGS).optional(),
 	laws: z.array(z.enum(LAWS)).min(1).max(LAWS.length),
 	scope: z
 		.strictObject({

@@ -10,6 +10,7 @@ import { Evidence } from "../evidence/evidence.ts";
 import { History } from "../registers/history.ts";
 import { canonicalRecipe, type Recipe } from "./recipe.ts";
 import { type Report, reportOf } from "./report.ts";
+import { phrasingOf } from "./secondWording.ts";
 
 /** The recipe fields that the caller chooses. The rest are derived from the leaves. */
 export type ReportOrder = Omit<Recipe, "logSize" | "root">;
@@ -47,6 +48,7 @@ export class ReportReader {
 		const { size, root } = this.#tree.head();
 		const recipe = canonicalRecipe({ ...this.#order, logSize: size, root: toHex(root) });
 		const { laws, scope } = recipe;
-		return reportOf(recipe, this.#history, assessEvidence(this.#evidence, { laws, scope, integrity }));
+		const assessment = assessEvidence(this.#evidence, { laws, scope, integrity }, phrasingOf(recipe));
+		return reportOf(recipe, this.#history, assessment);
 	}
 }

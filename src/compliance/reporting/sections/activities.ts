@@ -17,7 +17,9 @@ import {
 	table,
 } from "../document/blocks.ts";
 import { worded } from "../firstWording.ts";
+import type { Recipe } from "../recipe.ts";
 import type { Report } from "../report.ts";
+import { spelled } from "../secondWording.ts";
 import { gap, NOT_STATED } from "./marks.ts";
 
 const STANDING_TONES = {
@@ -31,14 +33,14 @@ export function jobText({ name, job }: Pick<JobRecord, "name" | "job">): string 
 	return `${name}\n${job.slice(0, 12)}`;
 }
 
-export function jobsSection({ registers: { jobs, exports } }: Report): Section {
+export function jobsSection({ recipe, registers: { jobs, exports } }: Report): Section {
 	return {
 		title: "Jobs",
 		blocks: [
 			table(
 				[
 					["Job", 18],
-					["Data set", 13],
+					[spelled(recipe, "Dataset"), 13],
 					["Proposed by", 20],
 					["State", 14],
 					["Privacy", 24],
@@ -155,13 +157,13 @@ function daysText({ firstAt, lastAt }: Pick<JobRecord, "firstAt" | "lastAt">): s
 	return [...new Set([dayOf(firstAt), dayOf(lastAt)])].join(" to ");
 }
 
-export function disclosuresSection({ registers: { disclosures } }: Report): Section {
+export function disclosuresSection({ recipe, registers: { disclosures } }: Report): Section {
 	const preface = paragraph(
 		"Every job in which something computed from our records went to another organization, however it was protected. An individual's information may or may not have been part of it: the node keeps no list of people. Addresses of recipients, and what became of exported models, have to be added from the organization's own files.",
 	);
 	const blocks = disclosures.flatMap((one) => [
 		heading(`Job ${one.name} (${one.job.slice(0, 12)})`),
-		fields(...disclosureFields(one)),
+		fields(...disclosureFields(one, recipe)),
 	]);
 	return {
 		title: "Accounting of disclosures (45 CFR 164.528)",
@@ -169,7 +171,7 @@ export function disclosuresSection({ registers: { disclosures } }: Report): Sect
 	};
 }
 
-function disclosureFields(disclosure: Disclosure): Field[] {
+function disclosureFields(disclosure: Disclosure, recipe: Recipe): Field[] {
 	const { statement, dataset, releases, recipients, safeguards, exemption, entries } = disclosure;
 	const { purpose, sponsor, hipaaPermission } = statement;
 	const exact = exactStated(disclosure.disclosure).map(({ what }) => what);
@@ -178,7 +180,7 @@ function disclosureFields(disclosure: Disclosure): Field[] {
 		["Recipients", listText(recipients)],
 		[
 			"What was disclosed",
-			`Contributions to ${counted(releases, "joint result")}, computed from data set ${dataset}. Safeguards: ${listText(safeguards.map(words))}.`,
+			`Contributions to ${counted(releases, "joint result")}, computed from ${spelled(recipe, "dataset")} ${dataset}. Safeguards: ${listText(safeguards.map(words))}.`,
 		],
 		...(exact.length === 0 ? [] : [["Revealed exactly", gap(exact.join("\n"))] as const]),
 		["Type of information", statedText(statement, "categories") ?? NOT_STATED],
@@ -204,7 +206,7 @@ export function requestsSection({ recipe, registers: { requests } }: Report): Se
 				[
 					["Reference", 17],
 					["Right", 17],
-					["Data set", 12],
+					[spelled(recipe, "Dataset"), 12],
 					["Received", 12],
 					["Due", 12],
 					["Standing", 20],

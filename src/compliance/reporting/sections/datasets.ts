@@ -23,6 +23,7 @@ import {
 	table,
 } from "../document/blocks.ts";
 import type { Report } from "../report.ts";
+import { phrased, spelled } from "../secondWording.ts";
 import { jobText } from "./activities.ts";
 import { failed, gap, muted, NOT_STATED, passed } from "./marks.ts";
 
@@ -37,7 +38,7 @@ export function processingSection({ recipe, registers, organization, assessment 
 	return {
 		title: `Records of processing${recipe.laws.includes("gdpr") ? " (GDPR Art. 30)" : ""}`,
 		blocks: registers.processing.flatMap((record) => [
-			heading(`Data set ${record.dataset}`),
+			heading(`${spelled(recipe, "Dataset")} ${record.dataset}`),
 			fields(responsible, ...statedFields(record), ...observedFields(record)),
 		]),
 	};
@@ -97,11 +98,11 @@ function observedFields(record: ProcessingRecord): Field[] {
 	];
 }
 
-export function impactSection({ registers }: Report): Section {
+export function impactSection({ recipe, registers }: Report): Section {
 	return {
 		title: "Draft impact assessment (GDPR Art. 35)",
 		blocks: registers.impact.flatMap(({ dataset, items, entries }) => [
-			heading(`Data set ${dataset}`),
+			heading(`${spelled(recipe, "Dataset")} ${dataset}`),
 			table(
 				[
 					["Question", 23],
@@ -119,13 +120,13 @@ export function impactSection({ registers }: Report): Section {
 	};
 }
 
-export function erasureSection({ registers }: Report): Section {
+export function erasureSection({ recipe, registers }: Report): Section {
 	return {
 		title: "Erasure and retraining",
 		blocks: registers.erasures.flatMap(({ dataset, orderedAt, by, reference, jobs, entries }) => [
-			heading(`Data set ${dataset}`),
+			heading(`${spelled(recipe, "Dataset")} ${dataset}`),
 			paragraph(
-				`Withdrawn on ${dayOf(orderedAt)} by ${actorText(by)}${reference === null ? "" : ` for request ${reference}`} (entry ${entriesText(entries)}). This deletes neither the source nor the models below, here or elsewhere. Their holders have to be told.`,
+				`Withdrawn on ${dayOf(orderedAt)} by ${actorText(by)}${reference === null ? "" : ` for request ${reference}`} (entry ${entriesText(entries)}). This deletes neither the source nor the models below, here or elsewhere. ${phrased(recipe, "Their holders must be notified.", "Their holders have to be told.")}`,
 			),
 			table(
 				[

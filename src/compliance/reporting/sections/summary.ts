@@ -23,6 +23,7 @@ import {
 } from "../document/blocks.ts";
 import { worded } from "../firstWording.ts";
 import type { Report } from "../report.ts";
+import { phrased, spelled } from "../secondWording.ts";
 import { failed, gap, muted, NOT_STATED, STATE_TONES } from "./marks.ts";
 
 const MAX_BARS = 12;
@@ -86,14 +87,15 @@ export function verificationSection({ recipe, peer, assessment: { integrity } }:
 	};
 }
 
-function scopeText({ recipe: { scope }, registers }: Report): string {
+function scopeText({ recipe, registers }: Report): string {
+	const { scope } = recipe;
 	const parts = [
 		scope.job && ["job", ...registers.jobs.map(({ name }) => name), scope.job].join(" "),
 		scope.account && `privacy account ${scope.account}`,
 		scope.federation && `jobs of federation ${scope.federation}`,
 	];
 	const what = parts.filter(Boolean).join("; ") || "everything at this node";
-	return `${what}: ${counted(registers.processing.length, "data set")}, ${counted(registers.jobs.length, "job")}`;
+	return `${what}: ${counted(registers.processing.length, spelled(recipe, "dataset"))}, ${counted(registers.jobs.length, "job")}`;
 }
 
 function statesChart({ law, counts, controls }: LawResult): Block {
@@ -130,11 +132,11 @@ function budgetChart({ recipe, registers }: Report): Block[] {
 		return [{ label: dataset, share: Math.min(1, epsilonSpent / epsilonLimit), text, color: SERIES[0] }];
 	});
 	if (bars.length === 0) return [];
-	const which = bars.length > MAX_BARS ? `the ${MAX_BARS} most used data sets` : "each data set";
+	const which = bars.length > MAX_BARS ? `the ${MAX_BARS} most used datasets` : "each dataset";
 	return [
 		{
 			kind: "bars",
-			title: `Privacy budget of ${which}, at the last charge`,
+			title: `Privacy budget of ${spelled(recipe, which)}, at the last charge`,
 			bars: bars.sort((a, b) => b.share - a.share).slice(0, MAX_BARS),
 		},
 		paragraph(
@@ -150,7 +152,7 @@ function budgetChart({ recipe, registers }: Report): Block[] {
 }
 
 /** Failures first, then what is missing. */
-function concerns({ assessment, registers, isOlderThanLog }: Report): Field[] {
+function concerns({ recipe, assessment, registers, isOlderThanLog }: Report): Field[] {
 	const failures: Field[] = [];
 	const gaps: Field[] = [];
 	const controls = assessment.laws
@@ -169,7 +171,7 @@ function concerns({ assessment, registers, isOlderThanLog }: Report): Field[] {
 		if (standing === "overdue")
 			failures.push([`Request ${reference}`, failed(`Overdue: the answer was due on ${dueOn}.`)]);
 	for (const record of registers.processing) {
-		const where = `Data set ${record.dataset}`;
+		const where = `${spelled(recipe, "Dataset")} ${record.dataset}`;
 		if (record.isPastRetention)
 			failures.push([
 				where,
@@ -200,6 +202,15 @@ function concerns({ assessment, registers, isOlderThanLog }: Report): Field[] {
 	const unseen = controls.filter(({ state }) => state === "too_little_evidence").map(({ id }) => id);
 	if (unseen.length > 0) gaps.push(["Evidence", gap(`Too little for ${listText(unseen, 12)}.`)]);
 	if (isOlderThanLog)
-		gaps.push(["Audit log", gap("The node is older than its log. What it did before is not covered.")]);
+		gaps.push([
+			"Audit log",
+			gap(
+				phrased(
+					recipe,
+					"Activity from before the log began is not covered.",
+					"The node is older than its log. What it did before is not covered.",
+				),
+			),
+		]);
 	return [...failures, ...gaps];
 }
