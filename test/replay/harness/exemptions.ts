@@ -32,7 +32,7 @@ const PUBLIC_SIZE = [
 
 /** The result of a job without differential privacy, which its statement names as exact. */
 const EXACT_RESULT = [
-	/ job \d+\.(answer|history|finalEvaluation)\./,
+	/ job \d+\.(answer|presentation\.result|history|finalEvaluation)\./,
 	/ job \d+ model/,
 	/^MLflow /,
 	/\/publicPart\.content/,
