@@ -160,14 +160,14 @@ async function files(
 		);
 		if (reason === undefined) continue;
 		lost.push({
-			name: `dataset ${name}`,
+			name: `data set ${name}`,
 			state: "failed",
 			detail: `its file ${path} ${reason}`,
 			remedy: `restore the file and make it readable by this user, or remove the dataset: althing data rm ${name}`,
 		});
 	}
 	const all = {
-		name: "datasets",
+		name: "data sets",
 		state: "ok",
 		detail: `${datasets.length} registered; their files can be read`,
 	} as const;

@@ -6,7 +6,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { AssessmentRequest, LogIntegrity } from "../../../src/compliance/assessment.ts";
 import { FILE_TYPES } from "../../../src/compliance/reporting/formats.ts";
-import { WORDING, WORDINGS } from "../../../src/compliance/reporting/recipe.ts";
+import { WORDING } from "../../../src/compliance/reporting/recipe.ts";
 import type { ReportOrder } from "../../../src/compliance/reporting/reportReader.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { fileChoice, ReportService, reportFile } from "../../api/compliance/reports.ts";
@@ -74,10 +74,7 @@ export class Reports implements ReportService {
 	/** Returns the wording of the first report on these entries, so that requesting it again gives the same bytes. */
 	async #wordingAt(logSize: number): Promise<ReportOrder["wording"]> {
 		for await (const { facts } of this.#store.audit.entries({ types: ["report.made"], from: logSize }))
-			if (facts.logSize === logSize)
-				return facts.wording === undefined
-					? undefined
-					: (WORDINGS.find((known) => known === facts.wording) ?? WORDING);
+			if (facts.logSize === logSize) return facts.wording === undefined ? undefined : WORDING;
 		return WORDING;
 	}
 

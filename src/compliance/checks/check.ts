@@ -1,7 +1,7 @@
 /**
  * The framework for compliance checks. A check applies one rule to every case in scope, and passes only if
  * there are cases and the rule holds for all of them. Its texts appear in reports: see
- * ../reporting/secondWording.ts before changing any.
+ * ../reporting/wording.ts before changing any.
  */
 
 import type { Law } from "../../audit/declarations/laws.ts";
@@ -36,7 +36,7 @@ export interface Check {
 
 type Citation = { readonly index: number } | EntryRange | undefined;
 
-/** Reports in wording versions 1 and 2 use the `earlier` text. */
+/** Reports in the first wording use the `earlier` text. */
 export type Phrasing = "current" | "earlier";
 export type Phrase = string | Readonly<Record<Phrasing, string>>;
 

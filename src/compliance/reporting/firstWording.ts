@@ -1,14 +1,8 @@
-/**
- * The original text of the report sentences that have been rewritten. A report is verified by regenerating it byte for
- * byte, so one whose recipe has no `wording` must come out with these texts. Both tables are frozen. All its other
- * texts are those of version 2 (secondWording.ts).
- */
-import type { Assessment, CheckResult } from "../assessment.ts";
-import { CHECKS, type CheckId } from "../checks/allChecks.ts";
-import type { Recipe } from "./recipe.ts";
-import { inSecondWording, phrasingOf } from "./secondWording.ts";
+/** The frozen texts of the first wording of reports, where the current wording differs. wording.ts applies them. */
+import type { ControlResult } from "../assessment.ts";
+import type { CheckId } from "../checks/allChecks.ts";
 
-const FIRST_PHRASES = {
+export const FIRST_PHRASES = {
 	notice:
 		"This report says which automated checks passed and which statements are on file, by one node's audit log. It is evidence for a person's judgement: not legal advice, and not a finding that any law is kept.",
 	noConcerns: "Nothing that this node can see.",
@@ -24,7 +18,7 @@ const FIRST_PHRASES = {
 	noRequests: "None was entered at this node. The organization may have received some elsewhere.",
 } as const;
 
-const FIRST_CHECKS: Partial<Record<CheckId, { readonly text: string; readonly none?: string }>> = {
+export const FIRST_CHECKS: Partial<Record<CheckId, { readonly text: string; readonly none?: string }>> = {
 	"access.roles": { text: "Among the issued tokens that work, at least one has a role narrower than admin." },
 	"access.expiry": { text: "Each issued token that works expires at most 90 days after it was made." },
 	"access.granted": {
@@ -94,27 +88,29 @@ const FIRST_CHECKS: Partial<Record<CheckId, { readonly text: string; readonly no
 	},
 };
 
-/** Returns `current`, or the original phrase if the recipe has no wording version. */
-export function worded({ wording }: Recipe, phrase: keyof typeof FIRST_PHRASES, current: string): string {
-	return wording === undefined ? FIRST_PHRASES[phrase] : current;
-}
+type ControlTexts = Partial<Pick<ControlResult, "title" | "requirement" | "appliesWhen" | "notes">>;
 
-/** Returns the assessment in the recipe's wording. Outcomes and citations do not change. */
-export function wordedAssessment(recipe: Recipe, assessment: Assessment): Assessment {
-	if (phrasingOf(recipe) === "current") return assessment;
-	const laws = assessment.laws.map((law) => ({
-		...law,
-		controls: law.controls
-			.map(inSecondWording)
-			.map((control) =>
-				recipe.wording === undefined ? { ...control, checks: control.checks.map(inFirstWording) } : control,
-			),
-	}));
-	return { ...assessment, laws };
-}
-
-function inFirstWording(check: CheckResult): CheckResult {
-	const id = check.id as CheckId;
-	const { text = check.text, none = check.finding } = FIRST_CHECKS[id] ?? {};
-	return { ...check, text, finding: check.finding === CHECKS[id].none ? none : check.finding };
-}
+export const FIRST_CONTROLS: Readonly<Record<string, ControlTexts>> = {
+	"GDPR-07": {
+		requirement:
+			"People must be told about the processing and can ask for access, erasure, restriction and objection; answers are due within one month, extendable by two.",
+	},
+	"GDPR-18": {
+		requirement:
+			"A personal-data breach is notified to the authority within 72 hours of awareness unless risk is unlikely; people are told when the risk is high; processors tell controllers without undue delay; all breaches are documented.",
+	},
+	"GDPR-22": {
+		notes:
+			"The node never calls a model or a data set anonymous. Until a person has decided, treat outputs as personal data.",
+	},
+	"HIPAA-B01": {
+		requirement:
+			"An impermissible use or disclosure of unsecured information is presumed a breach unless a four-factor assessment shows low probability of compromise; individuals are told without unreasonable delay, at most sixty days after discovery; large breaches also media and HHS.",
+	},
+	"CCPA-01": { title: "Applicability and exemptions of each data set" },
+	"CCPA-02": {
+		requirement:
+			"Consumers are told at or before collection what is collected, why, whether sold or shared and how long kept; use must be reasonably necessary and proportionate to the disclosed or a compatible purpose.",
+	},
+	"CCPA-13": { appliesWhen: "an output or data set is treated as de-identified" },
+};

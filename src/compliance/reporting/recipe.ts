@@ -9,9 +9,7 @@ import { digest } from "../../audit/entryTypes/facts.ts";
 import { CSV_TABLES, REPORT_FORMATS } from "./formats.ts";
 
 /** The wording version of new reports. */
-export const WORDING = 3;
-/** The wording versions that a recipe can name. */
-export const WORDINGS = [2, WORDING] as const;
+export const WORDING = 2;
 
 const name = z.string().min(1).max(256);
 
@@ -19,7 +17,7 @@ const recipeSchema = z.strictObject({
 	/** The release that generates the report. Other releases may have different checks and wording. */
 	software: name,
 	/** Absent in reports with the first wording (firstWording.ts). */
-	wording: z.literal(WORDINGS).optional(),
+	wording: z.literal(WORDING).optional(),
 	laws: z.array(z.enum(LAWS)).min(1).max(LAWS.length),
 	scope: z
 		.strictObject({

@@ -4,8 +4,8 @@ import type { Law } from "../../audit/declarations/laws.ts";
 import type { Assessment } from "../assessment.ts";
 import type { History } from "../registers/history.ts";
 import { type Registers, registersOf } from "../registers/registers.ts";
-import { worded, wordedAssessment } from "./firstWording.ts";
 import { identifierOf, type Recipe } from "./recipe.ts";
+import { worded, wordedAssessment } from "./wording.ts";
 
 export interface Report {
 	readonly identifier: string;

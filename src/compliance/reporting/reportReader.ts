@@ -10,7 +10,7 @@ import { Evidence } from "../evidence/evidence.ts";
 import { History } from "../registers/history.ts";
 import { canonicalRecipe, type Recipe } from "./recipe.ts";
 import { type Report, reportOf } from "./report.ts";
-import { phrasingOf } from "./secondWording.ts";
+import { phrasingOf } from "./wording.ts";
 
 /** The recipe fields that the caller chooses. The rest are derived from the leaves. */
 export type ReportOrder = Omit<Recipe, "logSize" | "root">;

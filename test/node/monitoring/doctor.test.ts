@@ -80,11 +80,11 @@ test("the doctor names what jobs are refused for: lost files, frozen and spent b
 			{ id: "clinic", epsilonLimit: 10, epsilonLeft: 9, frozen: "inquiry" },
 		],
 	});
-	expect(check("dataset gone")).toMatchObject({
+	expect(check("data set gone")).toMatchObject({
 		state: "failed",
 		detail: expect.stringContaining("is missing"),
 	});
-	expect([check("dataset here"), check("dataset elsewhere"), check("budget here")]).toEqual([
+	expect([check("data set here"), check("data set elsewhere"), check("budget here")]).toEqual([
 		undefined,
 		undefined,
 		undefined,

@@ -16,10 +16,9 @@ import {
 	type Text,
 	table,
 } from "../document/blocks.ts";
-import { worded } from "../firstWording.ts";
 import type { Recipe } from "../recipe.ts";
 import type { Report } from "../report.ts";
-import { spelled } from "../secondWording.ts";
+import { spelled, worded } from "../wording.ts";
 import { gap, NOT_STATED } from "./marks.ts";
 
 const STANDING_TONES = {

@@ -10,8 +10,8 @@ import {
 import { dayOf } from "../../registers/deadlines.ts";
 import { actorText, entriesText, listText, words } from "../../registers/wording.ts";
 import { type Block, heading, paragraph, type Section, type Text, table } from "../document/blocks.ts";
-import { worded } from "../firstWording.ts";
 import type { Recipe } from "../recipe.ts";
+import { worded } from "../wording.ts";
 import { gap, muted, passed, STATE_TONES } from "./marks.ts";
 
 const OUTCOME_TONES = { passed: "passed", failed: "failed", no_evidence: "unknown" } as const;

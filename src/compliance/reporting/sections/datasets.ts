@@ -23,7 +23,7 @@ import {
 	table,
 } from "../document/blocks.ts";
 import type { Report } from "../report.ts";
-import { phrased, spelled } from "../secondWording.ts";
+import { phrased, spelled } from "../wording.ts";
 import { jobText } from "./activities.ts";
 import { failed, gap, muted, NOT_STATED, passed } from "./marks.ts";
 

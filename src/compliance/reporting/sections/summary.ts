@@ -21,9 +21,8 @@ import {
 	TONES,
 	table,
 } from "../document/blocks.ts";
-import { worded } from "../firstWording.ts";
 import type { Report } from "../report.ts";
-import { phrased, spelled } from "../secondWording.ts";
+import { phrased, spelled, worded } from "../wording.ts";
 import { failed, gap, muted, NOT_STATED, STATE_TONES } from "./marks.ts";
 
 const MAX_BARS = 12;
