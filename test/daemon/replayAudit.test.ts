@@ -1,21 +1,41 @@
-/** A sample of the replay audit (test/replay): every case but the slow ones, with one neighbour each. */
+/** A sample of the replay audit (test/replay): cases of every technique, with one neighbor each. */
 import { beforeAll, expect, it } from "vitest";
 import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import { ALL_CASES } from "../replay/cases/allCases.ts";
 import type { CaseReport } from "../replay/harness/audit.ts";
 import { replayAudit } from "../replay/harness/command.ts";
 
+/** As many cases as fit in the time of the test suite. `npm run replay -- --sample` runs the others too. */
+const SAMPLED = new RegExp(
+	`^(${[
+		"configs/jobs/digits-(8x8|buffered|compressed|correlated-noise|gossip-private|norm-bound)",
+		"configs/jobs/(breast-cancer-vertical.*|garbled-median|mpc-(histogram|sum)|psi|query-example|spambase-boosted-trees)",
+		"training/(single site|streamed|local steps, FedAvg)",
+		"trees/single site",
+		"(queries|psi)/.*",
+		"mpc/[a-z_]+",
+		"homomorphic/sum",
+		"evaluation",
+		"althing train/measured schema",
+	].join("|")})$`,
+);
+
 let reports: CaseReport[];
 
 beforeAll(async () => {
 	reports = (
-		await Promise.all(["1/2", "2/2"].map((shard) => replayAudit("--sample", "--shard", shard)))
+		await Promise.all(
+			["1/2", "2/2"].map((shard) => replayAudit("--sample", "--case", SAMPLED.source, "--shard", shard)),
+		)
 	).flat();
 }, 1_200_000);
 
-it.each(ALL_CASES.filter(({ isSlow }) => !isSlow).map(({ name }) => name))("finds no leak in %s", (name) => {
-	expect(reports.find((report) => report.name === name)).toMatchObject({ neighbours: 1, findings: [] });
-});
+it.each(ALL_CASES.filter(({ name }) => SAMPLED.test(name)).map(({ name }) => name))(
+	"finds no leak in %s",
+	(name) => {
+		expect(reports.find((report) => report.name === name)).toMatchObject({ neighbours: 1, findings: [] });
+	},
+);
 
 it.each(
 	ALL_TECHNIQUES.map(({ name, modelKinds = [] }, index) => [[name, ...modelKinds].join(" "), index] as const),
