@@ -23,9 +23,11 @@ test("every state machine has a target", () => {
 });
 
 test("every folder that defines messages has a target", () => {
-	const folders = FILES.filter((file) => file.endsWith("/messages.ts")).map(folderOf);
+	const folders = FILES.filter((file) => file.endsWith("/messages.ts")).map((file) =>
+		folderOf(file).replace(/\/wire$/, ""),
+	);
 	expect(folders).toContain("decision");
-	// The machine of protocols/aggregation is in a folder below its messages, and has no messages of its own there.
+	// A machine belongs to the nearest folder above it that defines messages, directly or in wire/.
 	const ownerOf = (file: string) =>
 		folders
 			.filter((folder) => file.startsWith(`${folder}/`))

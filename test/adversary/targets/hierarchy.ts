@@ -155,7 +155,7 @@ function start(cheaters: readonly number[], script?: (hierarchy: HierarchySimula
 }
 
 export const target: Target<Message> = {
-	machines: ["hierarchy/treeSum.ts"],
+	machines: ["aggregation/hierarchy/treeSum.ts"],
 	schemas: [
 		treeMessageSchema,
 		...sumMessages.filter(({ shape }) => ["decision", "heartbeat"].includes(shape.kind.value)),

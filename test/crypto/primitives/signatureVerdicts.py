@@ -4,7 +4,7 @@ import json
 import sys
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).parents[2] / "sdk/python/src/althing_node"))
+sys.path.append(str(Path(__file__).parents[3] / "sdk/python/src/althing_node"))
 import audit
 
 json.dump([audit._is_signature(*map(bytes.fromhex, case)) for case in json.load(sys.stdin)], sys.stdout)

@@ -43,7 +43,7 @@ describe("sourceColumns", () => {
 		expect(message).toContain("Data file /srv/a.csv");
 		expect(message).toContain('"weight kg" is missing, and "Weight (kg)" looks like it');
 		expect(message).toContain('"Größe" is missing');
-		expect(message).toContain('"nurse" is not described');
+		expect(message).toContain('"nurse" is not in the schema');
 		expect(refusal(["weight kg", "Größe"]).message).toContain('"outcome" is missing');
 	});
 
