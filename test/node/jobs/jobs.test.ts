@@ -308,7 +308,7 @@ describe("a member that proposes many jobs", () => {
 			for (const message of startedWithoutNode(proposal)) node.hear(1, proposal, message);
 		}
 		const missed = async () =>
-			(await node.jobs.list()).filter(({ reason }) => reason?.includes("started it"));
+			(await node.jobs.list()).filter(({ reason }) => reason?.includes("without this organization"));
 		await vi.waitUntil(async () => (await missed()).length === 33, { timeout: 30_000 });
 		const next = node.proposal(1);
 		node.hear(1, next);
