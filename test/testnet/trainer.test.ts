@@ -157,7 +157,7 @@ describe("the trainer's job", () => {
 		const wrong = await file("wrong.yaml", "training: { rouns: 3 }\n");
 		await expect(trainerJob({ ...request, file: wrong })).rejects.toThrow(/rouns/);
 		const list = await file("list.yaml", "training: [3]\n");
-		await expect(trainerJob({ ...request, file: list })).rejects.toThrow(/training: keys/);
+		await expect(trainerJob({ ...request, file: list })).rejects.toThrow(/training must be a mapping/);
 	});
 });
 

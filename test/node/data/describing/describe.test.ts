@@ -135,7 +135,7 @@ describe("althing data describe", () => {
 			look("outcome", "category"),
 		];
 		const answers: [RegExp, string][] = [
-			[/becomes public/, ""],
+			[/become public/, ""],
 			[/Which column is the label that models will predict\? \[outcome\]/, "ward 7"],
 			[/invalid answer/, ""],
 			[/outcome: all classes/, "home, died"],

@@ -183,7 +183,7 @@ describe("the example of the docs", async () => {
 		["secretFile", "secretFil", "did you mean secretFile"],
 		["name: siem", "name: tickets", "route names must be unique"],
 		["kind: smtp", "kind: mail", "smtp"],
-		["kind: smtp", "kind: smtp\n      security: none", "allowed are starttls, tls"],
+		["kind: smtp", "kind: smtp\n      security: none", "must be one of starttls, tls"],
 		["https://", "https://me:secret@", "must not contain a user name"],
 		["https://", "", "https:// or http://"],
 		["siem.internal", "siem.internal:514", "without a port"],

@@ -45,7 +45,7 @@ describe("a job over a tree of cohorts", () => {
 	});
 
 	test.each([
-		["with too few participants for two cohorts", 7, ONE_OF_TWELVE, /make 1 cohorts/],
+		["with too few participants for two cohorts", 7, ONE_OF_TWELVE, /form 1 cohorts/],
 		[
 			"where a fifth may be corrupt, in cohorts of four",
 			12,

@@ -134,7 +134,7 @@ it("keeps the number of keys in the reason for a halt while the other organizati
 	);
 	const { id: job } = await nodes.submit(silence);
 	const statesKeys = async () =>
-		/queries between 200 /.test((await registry.jobs.show({ job })).reason ?? "");
+		/querying between 200 /.test((await registry.jobs.show({ job })).reason ?? "");
 	await waiting();
 	await vi.waitUntil(statesKeys, { timeout: 30_000 });
 	await asker.jobs.stop();
