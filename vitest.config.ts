@@ -39,7 +39,7 @@ const ISOLATED_PROCESS_TESTS = filesMatching(/\bvi\.(mock|doMock|useFakeTimers)\
 const COMMON = {
 	setupFiles: ["test/seededProperties.ts"],
 	maxWorkers: 2,
-	tags: [{ name: "slow", description: "Cannot run on a smaller sample, so the quick run skips it." }],
+	tags: [{ name: "slow", description: "Takes more than about half a second, so the quick run skips it." }],
 };
 
 const COMPUTING = {

@@ -27,7 +27,7 @@ function firstTrafficOf(target: Target<unknown>) {
 
 test.each(TARGET_NAMES)(
 	"%s keeps its invariants against cheating members",
-	{ timeout: 300_000 },
+	{ tags: "slow", timeout: 300_000 },
 	async (name) => {
 		rewindSeededBytes();
 		const target = await loadTarget(name);

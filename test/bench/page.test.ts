@@ -5,7 +5,7 @@ import { describeRun, PAGE, withResults } from "../../bench/results/results.ts";
 
 const page = await readFile(PAGE, "utf8");
 
-it("the benchmarks page is up to date (npx node bench/page.ts)", async () => {
+it("the benchmarks page is up to date (npx node bench/page.ts)", { tags: "slow" }, async () => {
 	expect(page).toBe(await generatePage());
 });
 

@@ -96,7 +96,9 @@ describe("attacks", () => {
 	});
 });
 
-test("bench robustness runs its experiments on threads and shows who was left out", async () => {
+test("bench robustness runs its experiments on threads and shows who was left out", {
+	tags: "slow",
+}, async () => {
 	const runner = fileURLToPath(new URL("../../bench/run.ts", import.meta.url));
 	const stdout = await new Promise<string>((resolve, reject) => {
 		execFile(

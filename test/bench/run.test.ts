@@ -47,7 +47,9 @@ async function report(...args: string[]) {
 }
 
 describe("bench", () => {
-	test("heterogeneity compares common and personal models, mean and worst site", async () => {
+	test("heterogeneity compares common and personal models, mean and worst site", {
+		tags: "slow",
+	}, async () => {
 		const small = ["--alpha", "1", "--sites", "3", "--records", "400", "--rounds", "2", "--seeds", "1"];
 		const { tables } = await report("heterogeneity", "--methods", "FedAvg,FedPer", ...small);
 		expect(tables[0].rows).toMatchObject([
@@ -56,14 +58,14 @@ describe("bench", () => {
 		]);
 	});
 
-	test("plan carries jobs out under each protocol that they may have", async () => {
+	test("plan carries jobs out under each protocol that they may have", { tags: "slow" }, async () => {
 		const { tables } = await report("plan", "--keys", "20", "--groups", "2", "--roundTrips", "40");
 		expect(tables[0].rows).toHaveLength(5);
 		// With so long between messages, who sends few is the quickest.
 		expect(tables[1].rows).toEqual([{ jobs: 5, right: 5 }]);
 	});
 
-	test("psi finds the half of the keys that is common", async () => {
+	test("psi finds the half of the keys that is common", { tags: "slow" }, async () => {
 		const { tables } = await report(
 			"psi",
 			"--keys",
@@ -84,7 +86,9 @@ describe("bench", () => {
 		]);
 	});
 
-	test("circuits counts gates alone, and whole comparisons among two and three", async () => {
+	test("circuits counts gates alone, and whole comparisons among two and three", {
+		tags: "slow",
+	}, async () => {
 		const { tables } = await report("circuits", "--comparisons", "20", "--repetitions", "1");
 		expect(tables[0].rows).toMatchObject([{ "AND gates": 640, garbling: expect.any(Number) }]);
 		expect(tables[1].rows).toMatchObject([
@@ -93,7 +97,7 @@ describe("bench", () => {
 		]);
 	});
 
-	test("mpc compares multiplications on shares, and single operations", async () => {
+	test("mpc compares multiplications on shares, and single operations", { tags: "slow" }, async () => {
 		const small = ["--parties", "3", "--products", "100", "--many", "5", "--delay-ms", "0"];
 		const { tables } = await report("mpc", ...small, "--python", "no-such-python");
 		expect(tables[0].rows).toMatchObject([
@@ -108,7 +112,7 @@ describe("bench", () => {
 		expect(tables[3].rows).toMatchObject([{ parties: 5, rounds: expect.any(Number) }]);
 	});
 
-	test("streaming measures passes over files it writes", async () => {
+	test("streaming measures passes over files it writes", { tags: "slow" }, async () => {
 		const { tables } = await report(
 			"streaming",
 			"--size-gb",
@@ -131,7 +135,7 @@ describe("bench", () => {
 		expect(tables[0].rows[0]["rounds a pass"]).toBeGreaterThan(1);
 	});
 
-	test("secagg measures each cohort with and without dropout", async () => {
+	test("secagg measures each cohort with and without dropout", { tags: "slow" }, async () => {
 		const { tables } = await report(
 			"secagg",
 			"--participants",
@@ -153,7 +157,9 @@ describe("bench", () => {
 		}
 	});
 
-	test("dpsgd measures plain and private steps, their noise, memory and ratio", async () => {
+	test("dpsgd measures plain and private steps, their noise, memory and ratio", {
+		tags: "slow",
+	}, async () => {
 		const settings = ["--models", "dense", "--backends", "onnx", "--batch", "32", "--seconds", "0.01"];
 		const { tables } = await report("dpsgd", ...settings);
 		const [steps, noise, memory, overhead] = tables.map(({ rows }: { rows: unknown }) => rows);
@@ -165,7 +171,7 @@ describe("bench", () => {
 		expect(overhead[0]).toMatchObject({ "CPU median": expect.stringMatching(/^\d+\.\d\dx$/) });
 	});
 
-	test("compression measures bytes beside accuracy", async () => {
+	test("compression measures bytes beside accuracy", { tags: "slow" }, async () => {
 		const { tables } = await report("compression", "--data", "digits-8x8, epsilon 8", "--seeds", "1");
 		const [whole, ...compressed] = tables[0].rows;
 		expect(whole).toMatchObject({ compression: "none", "times fewer": 1 });
@@ -175,7 +181,7 @@ describe("bench", () => {
 		}
 	});
 
-	test("prints a table for people by default", async () => {
+	test("prints a table for people by default", { tags: "slow" }, async () => {
 		const { code, stdout } = await bench(
 			"secagg",
 			"--participants",
@@ -196,7 +202,7 @@ describe("bench", () => {
 		["a value that is no number", ["secagg", "--participants", "5,x"], "--participants takes numbers"],
 		["more rounds than go undisturbed", ["round", "--rounds", "20"], "--rounds is below 20"],
 		["an empty list", ["secagg", "--participants", ""], "--participants takes numbers"],
-	])("%s is refused with what is allowed", async (_, args, hint) => {
+	])("%s is refused with what is allowed", { tags: "slow" }, async (_, args, hint) => {
 		const { code, stdout, stderr } = await bench(...args);
 		expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
 		expect(stderr).toContain(hint);

@@ -40,7 +40,7 @@ describe.each([
 	["Gaussian", { epsilon: 1, delta: 1e-6 }],
 ])("with %s noise", (_, privacy) => {
 	for (const one of QUERY_CASES.filter(({ table }) => table === "patients"))
-		it(`${one.query.kind}: ${one.input}`, () => expectCoverage(one, privacy));
+		it(`${one.query.kind}: ${one.input}`, { tags: "slow" }, () => expectCoverage(one, privacy));
 
 	// Every record's value is rounded alike, so the error grows with their number while the noise does not.
 	it.each(["sum", "mean", "variance"] as const)(

@@ -58,13 +58,13 @@ function expectEdge(
 }
 
 describe.each(ALL_PROGRAMS.filter(hasMinimum))("secret-shared $name", (program) => {
-	it("opens at the minimum, and not below", () => {
+	it("opens at the minimum, and not below", { tags: "slow" }, () => {
 		expectEdge(program.name, 3, (keys) => runProgram(program, keys, three.sites, three.description).outputs);
 	});
 });
 
 describe.each(ALL_GARBLED_PROGRAMS.filter(hasMinimum))("garbled $name", (program) => {
-	it("opens at the minimum, and not below", () => {
+	it("opens at the minimum, and not below", { tags: "slow" }, () => {
 		expectEdge(program.name, 2, (keys) => {
 			const choice = program.schema.parse({ name: program.name, ...keys });
 			const circuit = new ProgramCircuit(2, 2);

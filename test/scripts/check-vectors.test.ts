@@ -23,7 +23,7 @@ const EVERY: Readonly<Record<string, number>> = {
 
 describe("the public reference figures", () => {
 	for (const [family, all] of Map.groupBy(entries, (entry) => entry.family)) {
-		it(`hold for ${family}`, () => {
+		it(`hold for ${family}`, { tags: "slow" }, () => {
 			const some = all.filter((_, i) => i % (EVERY[family] ?? 1) === 0);
 			expect(
 				some.map(checkEntry).flatMap(({ id, violations }) => violations.map((one) => `${id}: ${one}`)),
@@ -126,7 +126,7 @@ describe("the command", () => {
 		rtol: 1e-6,
 	};
 
-	it("ends with 0 for figures that hold, 1 for others", () => {
+	it("ends with 0 for figures that hold, 1 for others", { tags: "slow" }, () => {
 		expect(run(file(good)).status).toBe(0);
 		const bad = run(file(good, { ...good, id: "zcdp_rho.x2", expected: { rho: 0.1 } }));
 		expect(bad.status).toBe(1);
@@ -136,7 +136,7 @@ describe("the command", () => {
 		expect(unknown.stdout).toContain('no family "sausages"');
 	});
 
-	it("ends with 2 for what is no such file", () => {
+	it("ends with 2 for what is no such file", { tags: "slow" }, () => {
 		for (const content of ["", "{}", file(), JSON.stringify({ schema: "other/1", entries: [good] })]) {
 			const { status, stderr } = run(content);
 			expect(status).toBe(2);

@@ -216,11 +216,15 @@ describe("examples", () => {
 });
 
 describe("reference tables", () => {
-	it.each(Object.entries(REFERENCE_PAGES))("%s is up to date (npm run docs)", (file, parts) => {
-		const text = read(join(root, file));
-		expect(text).toBe(regenerated(text, parts));
-		for (const generate of Object.values(parts)) expect(generate().split("\n").length).toBeGreaterThan(4);
-	});
+	it.each(Object.entries(REFERENCE_PAGES))(
+		"%s is up to date (npm run docs)",
+		{ tags: "slow" },
+		(file, parts) => {
+			const text = read(join(root, file));
+			expect(text).toBe(regenerated(text, parts));
+			for (const generate of Object.values(parts)) expect(generate().split("\n").length).toBeGreaterThan(4);
+		},
+	);
 
 	it("cover a new technique without further edits", () => {
 		const schema = z.object({

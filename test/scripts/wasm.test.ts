@@ -9,9 +9,13 @@ import {
 } from "../../crypto/kernels/wasmModule.ts";
 import { assembledModule, bytesFileOf, WASM_TEXTS } from "../../scripts/wasm.ts";
 
-it.each(Object.keys(WASM_TEXTS))("the committed bytes of %s are its text's", async (path) => {
-	expect(readFileSync(bytesFileOf(path), "utf8")).toBe(await assembledModule(path));
-});
+it.each(Object.keys(WASM_TEXTS))(
+	"the committed bytes of %s are its text's",
+	{ tags: "slow" },
+	async (path) => {
+		expect(readFileSync(bytesFileOf(path), "utf8")).toBe(await assembledModule(path));
+	},
+);
 
 it("every text is assembled", () => {
 	const texts = globSync("{crypto,src,protocols,node}/**/*.wat", { cwd: join(import.meta.dirname, "../..") });

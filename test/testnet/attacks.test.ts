@@ -65,7 +65,7 @@ describe("attackers of one ring", () => {
 			expect(pooled).toEqual([Float64Array.of(1, 2), Float64Array.of(3, 4)]);
 	});
 
-	it("go on without one that has told nothing", async () => {
+	it("go on without one that has told nothing", { tags: "slow" }, async () => {
 		const ring = { folder, attackers: 2, participants: 5, place: 0 };
 		expect(await pooledUpdates(ring, 4, Float32Array.of(7))).toEqual([Float64Array.of(7)]);
 	});

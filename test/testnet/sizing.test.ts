@@ -38,7 +38,7 @@ async function shipped(name: string) {
 }
 
 describe("the sizes of a testnet", async () => {
-	it.each(await readdir(JOBS))("for configs/jobs/%s", { timeout: 120_000 }, async (name) => {
+	it.each(await readdir(JOBS))("for configs/jobs/%s", { tags: "slow", timeout: 120_000 }, async (name) => {
 		const { spec, job } = await shipped(name);
 		const sizes = allowedSizes(spec, job);
 		expect(sizes).toEqual(SIZES.find(([start]) => name.startsWith(start))![1]);
@@ -91,7 +91,7 @@ describe("the sizes of a testnet", async () => {
 		expect(text).toMatch(/^arm,age,months,outcome\n((control|treatment),\d+,[\d.]+,(alive|died)\n)+$/);
 	});
 
-	it("all get records of the smallest dataset", async () => {
+	it("all get records of the smallest dataset", { tags: "slow" }, async () => {
 		const { spec } = await shipped("mpc-joined-correlation.yaml");
 		for (const nodes of from(2)) {
 			const { sites } = await sliceDataset("breast-cancer", nodes);

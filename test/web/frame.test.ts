@@ -6,7 +6,7 @@ import { href, parseRoute } from "../../web/route.ts";
 import { coalesce } from "../../web/rpc/coalesce.ts";
 
 describe("addresses", () => {
-	it("carry any text", () => {
+	it("carry any text", { tags: "slow" }, () => {
 		const text = fc.oneof(fc.string({ minLength: 1 }), fc.string({ minLength: 1, unit: "binary" }));
 		fc.assert(
 			fc.property(fc.array(text), text, (segments, tab) => {

@@ -53,7 +53,7 @@ async function sums(): Promise<void> {
 	key.free();
 }
 
-it("stays flat over many keys, ciphertexts and refusals", async () => {
+it("stays flat over many keys, ciphertexts and refusals", { tags: "slow", timeout: 60_000 }, async () => {
 	const rounds = async (count: number) => {
 		for (let i = 0; i < count; i++) {
 			await products();
@@ -68,4 +68,4 @@ it("stays flat over many keys, ciphertexts and refusals", async () => {
 	await rounds(12);
 	prove.mockRestore();
 	expect(await rounds(1)).toBe(before);
-}, 60_000);
+});

@@ -16,7 +16,10 @@ async function organizations() {
 	return { context, parts, publicParts, keys: await Promise.all(keys) };
 }
 
-it("opens the sum with everybody's part, and nothing without", async () => {
+it("opens the sum with everybody's part, and nothing without", {
+	tags: "slow",
+	timeout: 60_000,
+}, async () => {
 	const { context, parts, publicParts, keys } = await organizations();
 	const key = keys[0]!;
 	const numbers = keys.map(({ length }, place) =>
@@ -55,7 +58,7 @@ it("opens the sum with everybody's part, and nothing without", async () => {
 	const [first, second] = ring.polynomialsOf(ring.read(one.content));
 	const content = ring.written(first, ring.shifted(second, ring.degree));
 	expect(() => key.sum([one, { ...another, content }])).toThrow(named("unproven"));
-}, 60_000);
+});
 
 it("drowns what a part of a decryption would tell beside the sum", async () => {
 	const context = { securityBits: 128, common: randomBytes(32) } as const;

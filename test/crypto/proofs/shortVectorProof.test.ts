@@ -48,7 +48,7 @@ function verified(statement: ShortVectorStatement, proof: Uint8Array): boolean {
 const AT_LIMIT = [60, -80, ...new Array(14).fill(0)];
 
 describe("the proof that a masked vector is short", () => {
-	it("exists up to the limit, and not above", () => {
+	it("exists up to the limit, and not above", { tags: "slow" }, () => {
 		fc.assert(
 			fc.property(
 				fc.array(fc.integer({ min: -25, max: 25 }), { minLength: 16, maxLength: 16 }),

@@ -75,7 +75,7 @@ describe.runIf(process.env.ALTHING_TEST_ALL === "1" || isInstalled("helm"))("the
 		[{ "config.network.listen": ["/ip4/0.0.0.0/tcp/0"] }, /needs a fixed TCP port/],
 		[{ "passphrase.existingSecret": "" }, /Set passphrase.existingSecret/],
 		[{ ...MONITORED, "networkPolicy.metricsFrom": [] }, /Prometheus cannot reach/],
-	])("refuses %j", async (values, reason) => {
+	])("refuses %j", { tags: "slow" }, async (values, reason) => {
 		await expect(render(values)).rejects.toThrow(reason);
 	});
 });

@@ -191,7 +191,7 @@ it("a restored log goes on under the new identity, with the former's checkpoints
 	expect(await proofs.verify()).toMatchObject({ holds: true, checkpoints: 2 });
 });
 
-it("hands out leaves in pages that add up to the log", async () => {
+it("hands out leaves in pages that add up to the log", { tags: "slow" }, async () => {
 	const { log, proofs } = await started(0);
 	const facts = { use: "job" as const, columns: Array(40).fill("c".repeat(250)), recordsAtMost: 100 };
 	await Promise.all(Array.from({ length: 520 }, () => log.append({ type: "data.used", facts })));

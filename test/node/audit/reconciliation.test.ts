@@ -253,7 +253,9 @@ describe("comparing what was sent with what was received", () => {
 		expect(pair.b.alarms).toEqual([]);
 	});
 
-	it("raises none between honest members, whatever is lost, late or killed, and stays alert", async () => {
+	it("raises none between honest members, whatever is lost, late or killed, and stays alert", {
+		tags: "slow",
+	}, async () => {
 		const steps = fc.array(fc.tuple(fc.nat(19), fc.nat(5)), { minLength: 120, maxLength: 120 });
 		const property = fc.asyncProperty(fc.noBias(steps), async (drawn) => {
 			const pair = await Pair.acquainted();

@@ -61,7 +61,9 @@ async function runningNode(): Promise<{
 }
 
 describe("a backup", () => {
-	it("of a running node becomes a new node that has promised nothing and spends nothing by itself", async () => {
+	it("of a running node becomes a new node that has promised nothing and spends nothing by itself", {
+		tags: "slow",
+	}, async () => {
 		const { budgets, peer, store } = await runningNode();
 		const hash = await store.blobs.put(new Uint8Array([7, 8, 9]));
 		const spent = budgets.ledger.spent("patients").epsilon;
@@ -125,7 +127,7 @@ describe("a backup", () => {
 		expect(await quotaIn(restored).keysThisYear("patients")).toBe(60);
 	});
 
-	it("is whole while the node writes all the time", async () => {
+	it("is whole while the node writes all the time", { tags: "slow" }, async () => {
 		const { store } = await runningNode();
 		let isDone = false;
 		const writing = (async () => {

@@ -91,7 +91,9 @@ describe("journals written before accounts formed a tree", () => {
 	});
 });
 
-it("a thousand accounts and a hundred jobs at once: nothing lost, nothing twice, no limit passed", async () => {
+it("a thousand accounts and a hundred jobs at once: nothing lost, nothing twice, no limit passed", {
+	tags: "slow",
+}, async () => {
 	const budgets = new Budgets({ journal, records: [], defaults: { epsilon: 1, delta: 1e-5 } });
 	const open = (
 		account: string,
@@ -388,7 +390,7 @@ describe("the tight accountant", () => {
 		["the node asks about many mechanisms", 1, NODE, async () => ofTraining],
 		["those threads fail", 1, "a", () => Promise.reject(new Error("crashed"))],
 		["those threads are late", 1, "a", () => new Promise<never>(() => {})],
-	])("answers in its own thread once %s", async (_, jobs, asking, answer) => {
+	])("answers in its own thread once %s", { tags: "slow" }, async (_, jobs, asking, answer) => {
 		const training = { runningJobs: () => jobs, answer };
 		const accountant = new TightAccountant(training);
 		try {

@@ -110,7 +110,7 @@ async function runUntilKilled(
 }
 
 describe("a site's ledger", () => {
-	it("survives kill -9 before and after every journal write", async () => {
+	it("survives kill -9 before and after every journal write", { tags: "slow" }, async () => {
 		let kills = 0;
 		for (const when of ["before", "after"] as const) {
 			for (let write = 0; ; write++) {
@@ -129,7 +129,7 @@ describe("a site's ledger", () => {
 		expect(kills).toBe(2 * 17);
 	});
 
-	it("loses no charge of what had left, wherever the file is cut", async () => {
+	it("loses no charge of what had left, wherever the file is cut", { tags: "slow" }, async () => {
 		const { ends, releases } = await undisturbed();
 		expect(releases).toHaveLength(3);
 		const copy = join(directory, "copy");

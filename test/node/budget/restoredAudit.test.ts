@@ -85,7 +85,7 @@ async function restored(): Promise<void> {
 	directory = `${directory}-new`;
 }
 
-it("reports the same as before, also after a second restore", { timeout: 60_000 }, async () => {
+it("reports the same as before, also after a second restore", { tags: "slow", timeout: 60_000 }, async () => {
 	await withNode((budgets) => refunded(budgets, 1));
 	const before = await audit();
 	expect(before).toMatchObject({ releases: 1, differences: [{ code: "refund_without_proof", round: 1 }] });
@@ -96,6 +96,7 @@ it("reports the same as before, also after a second restore", { timeout: 60_000 
 });
 
 it("names the refunds that a restore without decisions left uncheckable, and checks later ones", {
+	tags: "slow",
 	timeout: 60_000,
 }, async () => {
 	await restored();
@@ -131,7 +132,7 @@ it("names a job that a repeated charge took above its epsilon", async () => {
 
 it.each(["its charge was final", "its execution was recorded"])(
 	"passes if the backup was taken after a round's decision and before %s",
-	{ timeout: 60_000 },
+	{ tags: "slow", timeout: 60_000 },
 	async (step) => {
 		await withNode(async (budgets, store) => {
 			await budgets.charge([charge(1, 0)]);

@@ -108,14 +108,16 @@ describe("the proof that a budget is kept", () => {
 		expect(together).toBeLessThan(ledger.spent("hearts").epsilon * 1.1);
 	});
 
-	it("has the same commitments when it is made again, and others for other costs", async () => {
+	it("has the same commitments when it is made again, and others for other costs", {
+		tags: "slow",
+	}, async () => {
 		const again = await proofOf(ledger);
 		expect(again.proof.statement).toEqual(made.proof.statement);
 		const more = await proofOf(ledgerWith({ aaaa: { event: sampled, rounds: 121 } }));
 		expect(more.proof.statement.entries[0]?.commitment).not.toBe(made.proof.statement.entries[0]?.commitment);
 	});
 
-	it("is checked by a command that needs no node", async () => {
+	it("is checked by a command that needs no node", { tags: "slow" }, async () => {
 		const directory = await mkdtemp(join(tmpdir(), "althing-proof-"));
 		const path = join(directory, "hearts.proof.json");
 		await writeFile(path, JSON.stringify(made.proof));

@@ -38,7 +38,9 @@ const told = ({ ledger, changesOf }: Budgets, budgets: Budgets) => [
 	changesOf.call(budgets, "patients"),
 ];
 
-it("a node starts from the summary that it has written, to the last bit as from its journal", async () => {
+it("a node starts from the summary that it has written, to the last bit as from its journal", {
+	tags: "slow",
+}, async () => {
 	const written = Promise.withResolvers<void>();
 	const summarise = summariseInThread(written.reject);
 	let store = await openStore({

@@ -29,7 +29,7 @@ function jobFile(name: string, keys: object = {}): string {
 }
 
 describe("althing analyze", () => {
-	it("goes on after a kill and a torn line, and repeats no trial", async () => {
+	it("goes on after a kill and a torn line, and repeats no trial", { tags: "slow" }, async () => {
 		const args = small(`analyze pareto ${JOB} --epsilon 1,8 --seeds 3`, "--threads", "2");
 		const killed = startCli(args);
 		await expect.poll(() => read("trials.jsonl"), { interval: 5, timeout: 60_000 }).toContain("\n");
@@ -55,7 +55,7 @@ describe("althing analyze", () => {
 		expect(Number(first![headers!.indexOf("accuracyLow")])).toBe(best[0].score.interval[0]);
 	});
 
-	it("compares a network and trees on synthetic records", async () => {
+	it("compares a network and trees on synthetic records", { tags: "slow" }, async () => {
 		const jobs = [jobFile("network"), jobFile("trees", { model: { kind: "boosted_trees" }, training: {} })];
 		const { code, stdout } = await runCli(
 			small("analyze benchmark --synthetic 0.9 --epsilon 2 --seeds 2 --group ward", ...jobs),
@@ -65,7 +65,7 @@ describe("althing analyze", () => {
 		expect(read("benchmark.svg")).not.toContain("NaN");
 	});
 
-	it("takes a file that is declared public, and keeps its name a text", async () => {
+	it("takes a file that is declared public, and keeps its name a text", { tags: "slow" }, async () => {
 		const path = join(folder, "<b>.csv.gz");
 		copyFileSync("data/breast-cancer.csv.gz", path);
 		const { stdout } = await runCli(
@@ -107,7 +107,7 @@ describe("althing analyze", () => {
 });
 
 describe("althing tune target", () => {
-	it("writes a job for the real number of records", async () => {
+	it("writes a job for the real number of records", { tags: "slow" }, async () => {
 		const { code, stdout } = await runCli(
 			small(`tune target ${JOB} --epsilon 2 --records 1000 --batch 250 --seeds 2`),
 		);

@@ -71,7 +71,7 @@ describe("althing budget", () => {
 			{ account: "digits", analyst: "ann", epsilon: 1 },
 		],
 		[["limit", "digits", "--analyst", "ann"], { account: "digits", analyst: "ann" }],
-	] as [string[], object][])("%j asks for exactly that", async (args, params) => {
+	] as [string[], object][])("%j asks for exactly that", { tags: "slow" }, async (args, params) => {
 		const { code, stderr } = await here(...args);
 		expect([code, stderr]).toEqual([exitCodes.ok, ""]);
 		expect(lastCall()).toMatchObject({ method: `budget.${args[0]}`, params });

@@ -28,7 +28,7 @@ describe("renamed commands", () => {
 		["model encrypt", "model seal"],
 		["model decrypt", "model open"],
 		["decryption approve", "opening approve"],
-	])("%s is also reached as %s", async (name, alias) => {
+	])("%s is also reached as %s", { tags: "slow" }, async (name, alias) => {
 		const [preferred, released] = await Promise.all(
 			[name, alias].map((words) => runCli([...words.split(" "), "--help"])),
 		);
@@ -101,7 +101,7 @@ describe("exit codes", () => {
 		["not found", ["job", "show", "none"], exitCodes.notFound, "job.not_found"],
 		["budget spent", ["job", "resume", "job-0001"], exitCodes.refused, "budget.exceeded"],
 		["refused ticket", ["federation", "join", "bad"], exitCodes.failed, "federation.invalid_ticket"],
-	] as [string, string[], number, string][])("%s", async (_, args, code, problem) => {
+	] as [string, string[], number, string][])("%s", { tags: "slow" }, async (_, args, code, problem) => {
 		const asJson = await here(...args, "--json");
 		expect([asJson.code, asJson.stderr]).toEqual([code, ""]);
 		expect(JSON.parse(asJson.stdout)).toMatchObject({
@@ -166,7 +166,7 @@ describe("job submit", () => {
 		});
 	});
 
-	it("warns of a description that takes columns by their place", async () => {
+	it("warns of a description that takes columns by their place", { tags: "slow" }, async () => {
 		const description =
 			"{ name: ab, label: { kind: class, column: y, classes: [0, 1] }, features: { count: 2, bounds: [0, 1], scale: unit } }";
 		const text = spec("digits").replace(/^( +)set: .*$/m, `$&\n$1description: ${description}`);
@@ -185,7 +185,7 @@ describe("job submit", () => {
 		["an unknown key", spec("digits", "  ronds: 5\n"), /bad\.yaml:9:\d+: .*ronds/],
 		["a syntax error", "name: digits\nrounds: [1, 2\n", /bad\.yaml:\d+:\d+: /],
 		["a key given twice", "name: a\nname: b\n", /bad\.yaml:2:1: .*unique/],
-	])("names line and column of %s, and sends nothing", async (_, text, message) => {
+	])("names line and column of %s, and sends nothing", { tags: "slow" }, async (_, text, message) => {
 		const before = harness.fakes.calls.length;
 		const run = await here("job", "submit", await file("bad.yaml", text));
 		expect(run.code).toBe(exitCodes.usage);
@@ -216,7 +216,7 @@ describe("files of rules", () => {
 });
 
 describe("models", () => {
-	it("are written with all their files, and never over others unasked", async () => {
+	it("are written with all their files, and never over others unasked", { tags: "slow" }, async () => {
 		const output = join(files, "export");
 		const run = await here("model", "export", "job-0001", "--format", "tfjs", "--output", output, "--json");
 		expect(JSON.parse(run.stdout)).toMatchObject({ files: [{ sizeBytes: 4 }, { sizeBytes: 1 }] });
@@ -233,7 +233,7 @@ describe("models", () => {
 		expect((await readdir(output)).sort()).toEqual(["model.tfjs", "weights.bin"]);
 	});
 
-	it("predict from CSV and JSON, and name the cell that is no number", async () => {
+	it("predict from CSV and JSON, and name the cell that is no number", { tags: "slow" }, async () => {
 		const csv = await file("rows.csv", "a,kind,b\n1,0,2\n3,1,4\n");
 		expect(JSON.parse((await here("model", "predict", "job-0001", csv, "--json")).stdout).classes).toEqual([
 			1, 1,
@@ -260,7 +260,7 @@ describe("models", () => {
 });
 
 describe("tokens", () => {
-	it("a created token is alone on stdout and works until it is revoked", async () => {
+	it("a created token is alone on stdout and works until it is revoked", { tags: "slow" }, async () => {
 		const made = await here("token", "create", "carol", "--role", "data_scientist", "--expires-in-days", "3");
 		expect(made.stdout).toMatch(/^althing_[\w-]{43}\n$/);
 		const path = await file("carol.token", made.stdout);

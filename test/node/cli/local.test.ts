@@ -18,7 +18,9 @@ afterEach(() => rm(directory, { recursive: true, force: true }));
 const env = { ALTHING_PASSPHRASE: "correct horse" };
 
 describe("init", () => {
-	it("makes a closed directory with a configuration that loads and keys that open", async () => {
+	it("makes a closed directory with a configuration that loads and keys that open", {
+		tags: "slow",
+	}, async () => {
 		const data = join(directory, "node");
 		const run = await runCli(["init", "--organization", 'Clinic "A": #1', "--data-dir", data, "--json"], {
 			env,
@@ -72,7 +74,7 @@ describe("start", () => {
 });
 
 describe("doctor", () => {
-	it("fails where another program has the node's port", async () => {
+	it("fails where another program has the node's port", { tags: "slow" }, async () => {
 		const data = join(directory, "node");
 		await runCli(["init", "--organization", "A", "--data-dir", data], { env });
 		const server = createServer();
@@ -85,7 +87,9 @@ describe("doctor", () => {
 		expect(run.stdout).toContain(`failed   peer-to-peer port: Port ${port} is already in use`);
 	});
 
-	it("finds nothing wrong with a fresh directory, and what is wrong with a broken one", async () => {
+	it("finds nothing wrong with a fresh directory, and what is wrong with a broken one", {
+		tags: "slow",
+	}, async () => {
 		const data = join(directory, "node");
 		await runCli(["init", "--organization", "A", "--data-dir", data], { env });
 		const healthy = await runCli(["doctor", "--data-dir", data, "--json"]);
@@ -120,7 +124,7 @@ describe("completion", () => {
 		for (const word of words) expect(stdout).toMatch(new RegExp(`\\b${word}\\b`));
 	});
 
-	it("bash takes the script, and completes commands and options with it", async () => {
+	it("bash takes the script, and completes commands and options with it", { tags: "slow" }, async () => {
 		const { stdout } = await runCli(["completion", "bash"]);
 		execFileSync("bash", ["-n"], { input: stdout });
 		const complete = (...line: string[]) =>

@@ -69,7 +69,7 @@ describe("althing privacy plan", () => {
 });
 
 describe("althing privacy cost, forecast and optimize", () => {
-	it("print what the node answers", async () => {
+	it("print what the node answers", { tags: "slow" }, async () => {
 		const cost = await here("cost", "digits", "--rounds", "50", "--noise", "2", "--sampling", "0.1");
 		expect(cost.stdout).toMatch(
 			/epsilon now: +1\nafter 50 rounds: +2\ncost: +1\nfits: +yes\nrounds that fit: +100/,
@@ -86,13 +86,13 @@ describe("althing privacy cost, forecast and optimize", () => {
 });
 
 describe("althing privacy audit", () => {
-	it("ends with 0 where nothing was found, and says that this is no proof", async () => {
+	it("ends with 0 where nothing was found, and says that this is no proof", { tags: "slow" }, async () => {
 		const { code, stdout } = await here("audit", "--data", "digits", "--job", await jobFile(8));
 		expect(code).toBe(exitCodes.ok);
 		expect(stdout).toContain("No violation found. This does not prove privacy");
 	});
 
-	it("ends with 1 on a violation, loudly", async () => {
+	it("ends with 1 on a violation, loudly", { tags: "slow" }, async () => {
 		const asked = ["audit", "--data", "digits", "--job", await jobFile(1)];
 		const { code, stdout, stderr } = await here(...asked);
 		expect(code).toBe(exitCodes.failed);

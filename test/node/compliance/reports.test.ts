@@ -9,6 +9,7 @@ import { openStore } from "../../../node/store/index.ts";
 import { recipeIn, WORDING } from "../../../src/compliance/reporting/recipe.ts";
 
 it("rebuilds an earlier report in its own wording, and a new one in the current wording", {
+	tags: "slow",
 	timeout: 60_000,
 }, async () => {
 	const directory = await mkdtemp(join(tmpdir(), "althing-reports-"));

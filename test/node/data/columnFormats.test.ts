@@ -58,7 +58,7 @@ describe("an ignored column", () => {
 	});
 });
 
-it("decides by the last record of a long file, and takes a late NA", async () => {
+it("decides by the last record of a long file, and takes a late NA", { tags: "slow" }, async () => {
 	const codes = await registered(
 		file(`day;value\n${"04/01/1980;1,200\n".repeat(20_000)}13/01/1980;0,5\n1/1/1970;NA\n`),
 		visits,

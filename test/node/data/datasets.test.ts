@@ -65,7 +65,7 @@ async function file(name: string, rows: readonly unknown[][] = ROWS, header = ["
 	return path;
 }
 
-it("ends with what was found, for the operator alone", async () => {
+it("ends with what was found, for the operator alone", { tags: "slow" }, async () => {
 	const rows = ROWS.map(([weight, age]) => [weight, age, "false"]);
 	const added = await datasets.add({
 		name: "patients",
@@ -86,7 +86,9 @@ it("ends with what was found, for the operator alone", async () => {
 	expect(shown.records).toMatchObject({ label: { column: "ill", classes: ["false", "true"] } });
 });
 
-it("shows found formats, and those that `train` may have found, to the operator alone", async () => {
+it("shows found formats, and those that `train` may have found, to the operator alone", {
+	tags: "slow",
+}, async () => {
 	const { weight, age } = description.features.columns;
 	const columns = { weight: { ...weight, missing: 70, unreadable: "missing" }, age };
 	const formats = { weight: { decimal: "comma" }, age: { decimal: "point" } } as const;
@@ -105,7 +107,9 @@ it("shows found formats, and those that `train` may have found, to the operator 
 	}
 });
 
-it("refuses values that the description hardly means, unless they are accepted", async () => {
+it("refuses values that the description hardly means, unless they are accepted", {
+	tags: "slow",
+}, async () => {
 	const inGrams = await file(
 		"grams.csv",
 		ROWS.map(([weight, ...others]) => [Number(weight) * 1000, ...others]),
@@ -120,7 +124,7 @@ it("refuses values that the description hardly means, unless they are accepted",
 	expect(accepted.warnings).toEqual([expect.stringContaining('"weight"')]);
 });
 
-it("names all columns that a file lacks or has beyond its description", async () => {
+it("names all columns that a file lacks or has beyond its description", { tags: "slow" }, async () => {
 	const path = await file("renamed.csv", ROWS, ["Weight (kg)", "ward", "ill"]);
 	await expect(datasets.add({ name: "patients", path, description })).rejects.toMatchObject({
 		code: "data.wrong_columns",
@@ -130,7 +134,9 @@ it("names all columns that a file lacks or has beyond its description", async ()
 	});
 });
 
-it("deals records once: the same file, another name, another order, another description", async () => {
+it("deals records once: the same file, another name, another order, another description", {
+	tags: "slow",
+}, async () => {
 	await datasets.add({ name: "first", path: await file("first.csv"), description });
 	const { train } = await datasets.parts("first");
 	const turned = { ...description, features: { ...description.features, scale: "symmetric" } };
@@ -163,7 +169,9 @@ it("gives records that a trainer holds one budget and one dealing, under whateve
 	expect(new Set(accounts.map(({ records }) => records.dealing)).size).toBe(1);
 });
 
-it("holds small files in memory, whatever they are packed into, and reads large ones in passes", async () => {
+it("holds small files in memory, whatever they are packed into, and reads large ones in passes", {
+	tags: "slow",
+}, async () => {
 	const path = await file("small.csv");
 	expect(await datasets.add({ name: "small", path, description })).not.toHaveProperty("streamed");
 	expect(await datasets.parts("small")).toBe(await datasets.parts("small"));
@@ -175,7 +183,7 @@ it("holds small files in memory, whatever they are packed into, and reads large 
 	);
 });
 
-it("trains on a dataset with a key as on one that ignores that column", async () => {
+it("trains on a dataset with a key as on one that ignores that column", { tags: "slow" }, async () => {
 	const rows = ROWS.map((row, i) => [...row, `P${i % 50}`]);
 	const path = await file("keyed.csv", rows, ["weight", "age", "ill", "patient"]);
 	await datasets.add({ name: "ignored", path, description: { ...description, ignore: ["patient"] } });
@@ -186,13 +194,13 @@ it("trains on a dataset with a key as on one that ignores that column", async ()
 	expect(parts).toEqual(await datasets.parts("ignored"));
 });
 
-it("gives no training records of a dataset without a label", async () => {
+it("gives no training records of a dataset without a label", { tags: "slow" }, async () => {
 	const unlabeled = { ...description, key: "ill", label: { kind: "none" } };
 	await datasets.add({ name: "unlabeled", path: await file("unlabeled.csv"), description: unlabeled });
 	await expect(datasets.parts("unlabeled")).rejects.toThrow(/has no label/);
 });
 
-it("reads only the keys of a streamed dataset", async () => {
+it("reads only the keys of a streamed dataset", { tags: "slow" }, async () => {
 	await open(0.0001);
 	const { label: _, ...others } = description;
 	const keyed = { ...others, key: "ill", label: { kind: "none" } };
@@ -218,7 +226,7 @@ it("reads only the keys of a streamed dataset", async () => {
 	expect(stream?.refusal({ kind: "none", because: "" })).toMatchObject({ code: "data.cannot_stream" });
 });
 
-it("notices a file that has changed, held in memory or not", async () => {
+it("notices a file that has changed, held in memory or not", { tags: "slow" }, async () => {
 	const path = await file("changing.csv");
 	await datasets.add({ name: "held", path, description });
 	await datasets.parts("held");

@@ -145,7 +145,7 @@ describe("one table", () => {
 		expect(Math.min(expected.train.rows, expected.heldOut.rows)).toBeGreaterThan(0);
 	});
 
-	it.each(WRITTEN)("gives the same records, in the same parts, %s", async (_, content) => {
+	it.each(WRITTEN)("gives the same records, in the same parts, %s", { tags: "slow" }, async (_, content) => {
 		const found = await surveyed(unread(file("other.csv", content)), patients, splitKey);
 		expect(await partsOf(found, patients, splitKey)).toEqual(expected);
 		expect(found.dealtBy).toBe(dealtBy);
@@ -240,7 +240,7 @@ describe("one table", () => {
 		expect(new Set(raw[1]).size).toBe(5);
 	});
 
-	it("deals no record anew when it is described anew", async () => {
+	it("deals no record anew when it is described anew", { tags: "slow" }, async () => {
 		const path = unread(file("plain.csv", text()));
 		const narrow = datasetSchemaShape.parse({
 			name: "narrow",
@@ -459,7 +459,7 @@ describe("a large file", () => {
 		expect(new Set(order).size).toBe(rows);
 	});
 
-	it("is a text longer than any buffer, with line breaks in its cells", async () => {
+	it("is a text longer than any buffer, with line breaks in its cells", { tags: "slow" }, async () => {
 		const rows = 80_000;
 		const note = "much more than a line, ".repeat(20);
 		const lines = Array.from(
@@ -476,7 +476,7 @@ describe("a large file", () => {
 		expect(summary.rows).toBe(rows);
 	});
 
-	it("gives the records that its packed form gives", async () => {
+	it("gives the records that its packed form gives", { tags: "slow" }, async () => {
 		const digits = "data/digits-8x8.csv.gz";
 		const { description } = catalog.get("digits-8x8")!;
 		const plain = file("digits.csv", gunzipSync(readFileSync(digits)));
@@ -487,7 +487,9 @@ describe("a large file", () => {
 });
 
 describe("the locked engine", () => {
-	it("reads the registered path and nothing else, writes nothing, loads nothing, stays locked", async () => {
+	it("reads the registered path and nothing else, writes nothing, loads nothing, stays locked", {
+		tags: "slow",
+	}, async () => {
 		const path = file("allowed.csv", "x\n1\n");
 		file("other.csv", "x\n2\n");
 		const { connection, close } = await openLockedEngine([path], { threads: 1, memoryMiB: 256 });

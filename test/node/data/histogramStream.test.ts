@@ -49,23 +49,27 @@ describe("a job for tables on records that are read in passes", () => {
 	);
 	const initial = encodeTreeState(initialTreeState(tableOf(sampled), BEACON));
 
-	it.each(TREE_KINDS)("has the sums of %s that it has in memory, to the last bit", async (kind) => {
-		const spec = treeJob(
-			description,
-			{ kind, ...(kind === "boosted_trees" ? { depth: 2 } : {}) },
-			{ training: { rounds: 3 } },
-		);
-		const { state } = trainTrees(spec, [held]);
-		expect(await streamOf(spec).sums(2, state)).toEqual(
-			new TreeParticipant(tableOf(spec), held).sums(2, decodeTreeState(state)),
-		);
-	});
+	it.each(TREE_KINDS)(
+		"has the sums of %s that it has in memory, to the last bit",
+		{ tags: "slow" },
+		async (kind) => {
+			const spec = treeJob(
+				description,
+				{ kind, ...(kind === "boosted_trees" ? { depth: 2 } : {}) },
+				{ training: { rounds: 3 } },
+			);
+			const { state } = trainTrees(spec, [held]);
+			expect(await streamOf(spec).sums(2, state)).toEqual(
+				new TreeParticipant(tableOf(spec), held).sums(2, decodeTreeState(state)),
+			);
+		},
+	);
 
 	// The share sampled has a standard deviation of 0.004.
 	it.each([
 		[8, 1],
 		[1, 3],
-	])("samples three rounds with %i MiB in %i passes", async (memoryMiB, expected) => {
+	])("samples three rounds with %i MiB in %i passes", { tags: "slow" }, async (memoryMiB, expected) => {
 		const stream = streamOf(sampled, memoryMiB);
 		for (const round of [0, 1, 2])
 			expect(sumOf(await stream.sums(round, initial)) / Math.sqrt(16) / held.train.rows).toBeCloseTo(0.5, 1);

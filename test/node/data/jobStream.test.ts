@@ -119,7 +119,7 @@ const everyRecord = {
 };
 
 describe("a job's stream", () => {
-	it("plans many rounds a pass, the next pass ahead of its need", async () => {
+	it("plans many rounds a pass, the next pass ahead of its need", { tags: "slow" }, async () => {
 		// Three eighths of 4 MiB hold three rounds of all training records, and not four.
 		const { stream, state, passes } = opened(
 			{ ...everyRecord, training: { ...everyRecord.training, evaluateEveryRounds: 100_000 } },
@@ -138,7 +138,7 @@ describe("a job's stream", () => {
 		expect(passes()).toBe(2);
 	});
 
-	it("draws afresh what is asked for again, and discards what was missed", async () => {
+	it("draws afresh what is asked for again, and discards what was missed", { tags: "slow" }, async () => {
 		const half = { ...everyRecord, privacy: { ...PRIVACY, samplingRate: 0.5 } };
 		const { stream, state, passes } = opened({
 			...half,
@@ -154,7 +154,7 @@ describe("a job's stream", () => {
 		expect(passes()).toBe(2);
 	});
 
-	it("evaluates the held-out records as in memory, kept or in passes", async () => {
+	it("evaluates the held-out records as in memory, kept or in passes", { tags: "slow" }, async () => {
 		const { heldOut } = inMemory();
 		const job = {
 			training: { rounds: 6, expectedBatch: 2000 },
@@ -204,7 +204,7 @@ describe("a job's stream", () => {
 		expect(batches).toHaveLength(localSteps);
 	});
 
-	it("trains local epochs on every record, each a pass, as in memory", async () => {
+	it("trains local epochs on every record, each a pass, as in memory", { tags: "slow" }, async () => {
 		const { train } = inMemory();
 		const variate = (parameters: number) =>
 			Float64Array.from({ length: parameters }, (_, i) => (i % 7) / 100);
@@ -238,7 +238,9 @@ describe("a job's stream", () => {
 		}
 	});
 
-	it("learns from shuffled batches within little memory, the same for the same shuffles", async () => {
+	it("learns from shuffled batches within little memory, the same for the same shuffles", {
+		tags: "slow",
+	}, async () => {
 		const { train, heldOut } = inMemory();
 		const job = epochs({ localEpochs: 2, localBatch: 32, localLearningRate: 0.5 });
 		// Room for a fifth of the records.
@@ -315,7 +317,7 @@ describe("a job's stream", () => {
 });
 
 describe("streams of a node", () => {
-	it("survey, answer and train in threads of their own, and give them back", async () => {
+	it("survey, answer and train in threads of their own, and give them back", { tags: "slow" }, async () => {
 		const streams = new DataStreams();
 		const set = { location, description, splitKey, split, settings } as const;
 		const surveyed = await streams.survey(set);
@@ -349,7 +351,7 @@ describe("streams of a node", () => {
 		expect(["answered", "data.pass_ended", "workers.crashed"]).toContain(await outcome);
 	});
 
-	it("notice a file that has changed", async () => {
+	it("notice a file that has changed", { tags: "slow" }, async () => {
 		const path = join(folder, "changing.csv");
 		writeFileSync(path, readFileSync(location.path));
 		const before: StreamedLocation = { kind: "csv", path, ...(await stampOf(path)) };

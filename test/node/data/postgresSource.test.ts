@@ -72,7 +72,9 @@ async function failure(run: () => Promise<unknown>): Promise<{ code: string; mes
 }
 
 describe("a Postgres table", () => {
-	it("is read through a cursor, column by column, in a read-only transaction, as often as asked", async () => {
+	it("is read through a cursor, column by column, in a read-only transaction, as often as asked", {
+		tags: "slow",
+	}, async () => {
 		const { server, address } = await serve();
 		const source = await openPostgres(address, description);
 		expect(source.columns).toEqual(["x", "y"]);
@@ -127,7 +129,7 @@ describe("a Postgres table", () => {
 			expect(settings).toContain(limit);
 	});
 
-	it("refuses missing values and labels outside the list", async () => {
+	it("refuses missing values and labels outside the list", { tags: "slow" }, async () => {
 		const survey = async (row: readonly (string | null)[]) => {
 			const { address } = await serve({ table: { ...table, rows: [...table.rows.slice(0, 2), row] } });
 			const source = await openPostgres(address, description);
@@ -162,7 +164,7 @@ describe("a Postgres table", () => {
 			{ fails: { on: "pg_attribute", sqlState: "42501" } },
 			"data.access_refused",
 		],
-	] as const)("is refused for %s", async (_, changes, code) => {
+	] as const)("is refused for %s", { tags: "slow" }, async (_, changes, code) => {
 		const { address } = await serve(changes as Partial<Script>);
 		expect((await failure(() => openPostgres(address, description))).code).toBe(code);
 	});
@@ -180,7 +182,7 @@ describe("a Postgres table", () => {
 		await source.close();
 	});
 
-	it("ends a pass that is interrupted, and one whose server goes away", async () => {
+	it("ends a pass that is interrupted, and one whose server goes away", { tags: "slow" }, async () => {
 		for (const stop of ["interrupt", "server"]) {
 			const { server, address } = await serve();
 			const source = await openPostgres(address, description);
@@ -273,7 +275,7 @@ describe("a table's types", () => {
 		["f", "t"],
 		["false", "true"],
 		["0", "1"],
-	])("give what COPY gives, with the classes %s and %s", async (...classes) => {
+	])("give what COPY gives, with the classes %s and %s", { tags: "slow" }, async (...classes) => {
 		const { address } = await serve({ table: typed });
 		const source = await openPostgres(address, schemaWith(classes));
 		const [{ columns, labels, keys, raw = [] }] = (await Array.fromAsync(source.chunks())) as [ColumnChunk];

@@ -76,11 +76,11 @@ describe("a table has the same records on each side", () => {
 		"postgres.csv",
 		"table.xlsx",
 		"table.parquet",
-	])("as %s", async (name) => {
+	])("as %s", { tags: "slow" }, async (name) => {
 		expect(await splitOf(unread(saved(name)))).toEqual(expected);
 	});
 
-	it("in Postgres", async () => {
+	it("in Postgres", { tags: "slow" }, async () => {
 		const [header, ...lines] = (await readFile(saved("postgres.csv"), "utf8")).trim().split("\n");
 		const types: Record<string, string> = {
 			age: "integer",
@@ -208,7 +208,9 @@ describe("registering", () => {
 		await store.close();
 	});
 
-	it("a re-saved file continues the split and the budget, under its name or another", async () => {
+	it("a re-saved file continues the split and the budget, under its name or another", {
+		tags: "slow",
+	}, async () => {
 		await datasets.add({ name: "a", path: saved("plain.csv"), description: stays });
 		const { dealing } = accounts.get("a")!;
 		await datasets.remove({ name: "a" });
@@ -234,7 +236,9 @@ describe("registering", () => {
 		expect((bytesOf("occurrences/0") - bytesOf("raw/0")) / 2 ** 20).toBe(192);
 	});
 
-	it("a re-save of a legacy dataset shares its budget, under a split of its own", async () => {
+	it("a re-save of a legacy dataset shares its budget, under a split of its own", {
+		tags: "slow",
+	}, async () => {
 		const path = await file(
 			"resaved.csv",
 			",smoker,outcome",

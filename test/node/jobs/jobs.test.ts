@@ -98,7 +98,9 @@ it("asks nobody about a training that the others have finished, nor after a rest
 	await expect.poll(waiting, { timeout: 30_000 }).toEqual([jobIdOf(open)]);
 });
 
-it("tells all rounds of a job though a start reads the last ones alone, also when its index is lost", async () => {
+it("tells all rounds of a job though a start reads the last ones alone, also when its index is lost", {
+	tags: "slow",
+}, async () => {
 	const proposal = node.proposal(1);
 	node.hear(1, proposal);
 	await node.untilAnswered(proposal);
@@ -220,7 +222,7 @@ describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, k
 		return job;
 	}
 
-	it("that was under way ends with what to do instead, and the node goes on", async () => {
+	it("that was under way ends with what to do instead, and the node goes on", { tags: "slow" }, async () => {
 		const job = await reopenedAfter(1);
 		await vi.waitUntil(async () => (await node.jobs.show({ job })).state === "failed", { timeout: 20_000 });
 		const { reason, history, spec } = await node.jobs.show({ job });
@@ -255,7 +257,7 @@ describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, k
 		},
 	);
 
-	it("that is over is shown as it was", async () => {
+	it("that is over is shown as it was", { tags: "slow" }, async () => {
 		const job = await reopenedAfter(3);
 		const { state, history } = await node.jobs.show({ job });
 		expect(state).not.toBe("failed");
@@ -301,7 +303,7 @@ describe("a member that proposes many jobs", () => {
 		expect((await node.jobs.list()).map(({ id }) => id).sort()).toEqual(listed.sort());
 	});
 
-	it("is heard again after a node has missed any number of them", async () => {
+	it("is heard again after a node has missed any number of them", { tags: "slow" }, async () => {
 		node.hasData = true;
 		for (let count = 0; count < 33; count++) {
 			const proposal = node.proposal(1);

@@ -103,7 +103,9 @@ afterAll(async () => {
 	await rm(directory, { recursive: true });
 });
 
-it("is refused by its own keys, read, agreed on, summed, recorded and answered", async () => {
+it("is refused by its own keys, read, agreed on, summed, recorded and answered", {
+	tags: "slow",
+}, async () => {
 	expect(() => parseAnyJob(`${FILE}model: { kind: tree }\n`, "job.yaml")).toThrow(
 		/^job\.yaml:4:\d+: .*unknown key "model"/,
 	);
@@ -150,7 +152,7 @@ it("is refused by its own keys, read, agreed on, summed, recorded and answered",
 	}
 });
 
-it("shows a job that ends while it is being read with its last round", async () => {
+it("shows a job that ends while it is being read with its last round", { tags: "slow" }, async () => {
 	const { jobs } = nodes[0]!;
 	const { id: job } = await jobs.submit({ spec: { ...parseAnyJob(FILE, "job.yaml") } } as never);
 	vi.spyOn(RoundHistory.prototype, "of").mockImplementationOnce(async () => {

@@ -111,6 +111,7 @@ async function started(): Promise<string> {
 }
 
 it("names who has not approved, is slow or is away, and the place in the queue", {
+	tags: "slow",
 	timeout: 90_000,
 }, async () => {
 	const job = await started();

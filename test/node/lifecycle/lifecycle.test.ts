@@ -55,7 +55,9 @@ function daemon(behaviour = "plain", deadlineMs = STOP_DEADLINE_MS) {
 }
 
 describe("as a process", () => {
-	test("SIGTERM stops the parts in reverse order, drained, with code 0 and no lock left", async () => {
+	test("SIGTERM stops the parts in reverse order, drained, with code 0 and no lock left", {
+		tags: "slow",
+	}, async () => {
 		const running = daemon();
 		await running.until("ready");
 		running.child.kill("SIGTERM");
@@ -67,7 +69,7 @@ describe("as a process", () => {
 		expect(await readdir(directory)).toEqual([]);
 	});
 
-	test("a part that never stops is given up after the deadline, with code 1", async () => {
+	test("a part that never stops is given up after the deadline, with code 1", { tags: "slow" }, async () => {
 		expect(STOP_DEADLINE_MS).toBe(10_000);
 		const running = daemon("hangs", 300);
 		await running.until("ready");
@@ -85,12 +87,14 @@ describe("as a process", () => {
 		expect(await running.ended()).toBe(EXIT.forced);
 	});
 
-	test("an uncaught rejection exits with code 70", async () => {
+	test("an uncaught rejection exits with code 70", { tags: "slow" }, async () => {
 		const running = daemon("throws");
 		expect(await running.ended()).toBe(EXIT.internalError);
 	});
 
-	test("a second instance is refused by pid and directory; after kill -9 the next one takes over", async () => {
+	test("a second instance is refused by pid and directory; after kill -9 the next one takes over", {
+		tags: "slow",
+	}, async () => {
 		const first = daemon();
 		await first.until("ready");
 		const second = daemon();

@@ -99,26 +99,30 @@ describe("model predict", () => {
 	});
 });
 
-test.skipIf(!HAS_RUNTIMES)("the docs' example and the MLflow loader agree with model predict", async () => {
-	const [file] = artifactsOf({ model, parameters }, "onnx", description, (files) => ({
-		job: { name: "stays", id: "ab" },
-		federation: { name: "north", members: 3 },
-		rounds: { completed: 1, planned: 1 },
-		data: { description: "", features: [], label: "" },
-		privacy: [],
-		backend: "",
-		metrics: {},
-		limits: [],
-		files,
-	}));
-	writeFileSync(join(folder, "model.onnx"), file!.bytes);
-	const script = `${EXAMPLE}
+test.skipIf(!HAS_RUNTIMES)(
+	"the docs' example and the MLflow loader agree with model predict",
+	{ tags: "slow" },
+	async () => {
+		const [file] = artifactsOf({ model, parameters }, "onnx", description, (files) => ({
+			job: { name: "stays", id: "ab" },
+			federation: { name: "north", members: 3 },
+			rounds: { completed: 1, planned: 1 },
+			data: { description: "", features: [], label: "" },
+			privacy: [],
+			backend: "",
+			metrics: {},
+			limits: [],
+			files,
+		}));
+		writeFileSync(join(folder, "model.onnx"), file!.bytes);
+		const script = `${EXAMPLE}
 import json, runpy, sys
 loaded = runpy.run_path(sys.argv[1])["_load_pyfunc"]("model.onnx")
 numpy.testing.assert_raises_regex(ValueError, 'Row 2 has no date value in column "admitted"', loaded.predict, rows.replace("2019-12-31", "31/12/2019"))
 print(json.dumps([answers[:, 0].tolist(), loaded.predict(rows)["probability of yes"].tolist()]))`;
-	const printed = await python(["-c", script, resolve("configs/mlflow/althing_onnx_v2.py")], folder);
-	const { outputs } = await answersTo(join(folder, "rows.csv"));
-	const expected = outputs.map(([, yes]) => expect.closeTo(yes!, 6));
-	expect(JSON.parse(printed.trim().split("\n").at(-1)!)).toEqual([expected, expected]);
-});
+		const printed = await python(["-c", script, resolve("configs/mlflow/althing_onnx_v2.py")], folder);
+		const { outputs } = await answersTo(join(folder, "rows.csv"));
+		const expected = outputs.map(([, yes]) => expect.closeTo(yes!, 6));
+		expect(JSON.parse(printed.trim().split("\n").at(-1)!)).toEqual([expected, expected]);
+	},
+);

@@ -21,7 +21,7 @@ it("delivers payloads alike and in order on both sides of the inline limit", asy
 	]);
 });
 
-it("takes a burst of long payloads that would overflow the queue of frames", async () => {
+it("takes a burst of long payloads that would overflow the queue of frames", { tags: "slow" }, async () => {
 	const [a, b] = await startLinked(["a", "b"]);
 	const arrived: number[] = [];
 	b!.onMessage("test", (_from, _channel, { body }) => void arrived.push(body[0]!));
@@ -39,7 +39,9 @@ it("refuses an inline payload that is missing or above a limit", () => {
 	expect(() => readInlinePayload(of(MAX_INLINE_BYTES), Infinity)).toThrow(/too long/);
 });
 
-it("acknowledges unhurried messages in time, or before a request or a stop, and refuses at once", async () => {
+it("acknowledges unhurried messages in time, or before a request or a stop, and refuses at once", {
+	tags: "slow",
+}, async () => {
 	const [a, b] = await startLinked(["a", "b"]);
 	a!.onRequest("echo", (_from, packet) => packet);
 	b!.onMessage("test", (_from, channel) => {

@@ -52,7 +52,7 @@ function firstFrame(stream: Stream, send: Uint8Array): Promise<Uint8Array> {
 	});
 }
 
-it("gives a stranger the DHT's records and nothing else", async () => {
+it("gives a stranger the DHT's records and nothing else", { tags: "slow" }, async () => {
 	const [a] = await startLinked(["a", "b"]);
 	if (a === undefined) throw new Error("no node");
 	a.onRequest("inner", () => ({ body: bytes("inside") }));
@@ -141,7 +141,7 @@ it("cuts off a member whose messages a protocol keeps refusing", async () => {
 	await until(() => a.peers().every(({ connected }) => !connected), "b is cut off");
 });
 
-it("cuts off a flood of messages, bans the peer and serves the others", async () => {
+it("cuts off a flood of messages, bans the peer and serves the others", { tags: "slow" }, async () => {
 	const members = new TestMembership(["a", "b", "c"]);
 	const a = await startNode("a", members, { limits: { messagesPerSecond: 50, banMs: 60_000 } });
 	const c = await startNode("c", new TestMembership(["a", "c"]), { bootstrap: a.addresses() });

@@ -20,7 +20,9 @@ import {
 	until,
 } from "./fixtures.ts";
 
-it("links five members that know one bootstrap address, through a private DHT", async () => {
+it("links five members that know one bootstrap address, through a private DHT", {
+	tags: "slow",
+}, async () => {
 	const names = ["a", "b", "c", "d", "e"];
 	const first = await startNode("a", new TestMembership(names));
 	const others = await Promise.all(
@@ -98,7 +100,7 @@ it("remembers addresses in its directory, which one node uses at a time", async 
 	await connected(again, [b.self]);
 });
 
-it("reaches a member behind two addresses that accept and say nothing", async () => {
+it("reaches a member behind two addresses that accept and say nothing", { tags: "slow" }, async () => {
 	const silent = [createServer(() => {}), createServer(() => {})];
 	const ports: number[] = [];
 	for (const server of silent) {
@@ -115,7 +117,7 @@ it("reaches a member behind two addresses that accept and say nothing", async ()
 	await connected(a, [b.self], 20_000);
 });
 
-it("resumes a payload when the connection breaks under it", async () => {
+it("resumes a payload when the connection breaks under it", { tags: "slow" }, async () => {
 	const names = ["a", "b"];
 	const b = await startNode("b", new TestMembership(names));
 	const port = Number(/tcp\/(\d+)/.exec(b.addresses()[0] ?? "")?.[1]);
@@ -161,7 +163,7 @@ it("resumes a payload when the connection breaks under it", async () => {
 	expect(through).toBeLessThan(12_500_000);
 });
 
-it("takes payloads of many peers at once within its permits", async () => {
+it("takes payloads of many peers at once within its permits", { tags: "slow" }, async () => {
 	const names = ["a", "b", "c", "d", "e", "f"];
 	const limits = { payloadPermits: 2, payloadPermitsPerPeer: 1 };
 	const [a, ...others] = await startLinkedToFirst(names, limits);
@@ -203,7 +205,9 @@ it("lets messages that may overtake pass a payload that is on its way, in their 
 	expect(arrived).toEqual(["one", "two", "three", "vector", "waits"]);
 });
 
-it("holds the writer back while the reader is paused (stream.onDrain would not)", async () => {
+it("holds the writer back while the reader is paused (stream.onDrain would not)", {
+	tags: "slow",
+}, async () => {
 	// A rogue counts "a" as a member.
 	const writer = await startRogue("a");
 	const reader = await startRogue("n", undefined, ["/ip4/127.0.0.1/tcp/0"]);
@@ -244,7 +248,7 @@ it("speaks over WebSocket, encrypted alike", async () => {
 	expect(b.status().notes.join()).toContain("not be dialed");
 });
 
-it("reaches a member that cannot be dialled through a relay", async () => {
+it("reaches a member that cannot be dialled through a relay", { tags: "slow" }, async () => {
 	const names = ["a", "b", "c"];
 	const relay = await startNode("a", new TestMembership(names), { relay: { serve: true } });
 	const hidden = await startNode("b", new TestMembership(["a", "b", "c"]), {

@@ -51,7 +51,7 @@ describe("the event hub", () => {
 		expect((await events.next()).done).toBe(true);
 	});
 
-	it("keeps nothing of the waits of a reader that goes on", async () => {
+	it("keeps nothing of the waits of a reader that goes on", { tags: "slow" }, async () => {
 		const hub = new EventHub({ clock, capacity: 10 });
 		const stop = new AbortController();
 		const events = hub.follow(stop.signal);

@@ -81,7 +81,9 @@ describe("a journal", () => {
 		await journal.close();
 	});
 
-	test("a flipped bit at any byte of any record is refused, the last one included", async () => {
+	test("a flipped bit at any byte of any record is refused, the last one included", {
+		tags: "slow",
+	}, async () => {
 		const ends = await written(3);
 		const whole = await readFile(path);
 		for (let offset = HEADER_BYTES; offset < ends[2]!; offset += 1) {

@@ -157,7 +157,9 @@ test("a summary leaves out records that do not count any more, and readers get t
 	await journal.close();
 });
 
-test("a disk that dies at any write, sync or rename loses nothing that was acknowledged", async () => {
+test("a disk that dies at any write, sync or rename loses nothing that was acknowledged", {
+	tags: "slow",
+}, async () => {
 	for (let operations = 0, died = true; died; operations++) {
 		for (const name of await readdir(directory)) await rm(join(directory, name));
 		const acknowledged: string[] = [];
@@ -232,7 +234,9 @@ test("a summary that another release wrote is not used, and the next one takes i
 	await journal.close();
 });
 
-test("damage in the archive stops no start that has a summary, and every reader", async () => {
+test("damage in the archive stops no start that has a summary, and every reader", {
+	tags: "slow",
+}, async () => {
 	const journal = await opened();
 	await fill(journal);
 	// More may be archived behind the summary before the journal is closed.

@@ -106,7 +106,9 @@ describe("a store of an earlier version", () => {
 		await again.close();
 	});
 
-	test("is whole after a crash at any moment of it: as it was, or as it is to be", async () => {
+	test("is whole after a crash at any moment of it: as it was, or as it is to be", {
+		tags: "slow",
+	}, async () => {
 		await firstVersion();
 		const before = join(home, "before");
 		await cp(directory, before, { recursive: true });

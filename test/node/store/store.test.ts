@@ -405,7 +405,9 @@ describe("a journal that has grown", () => {
 		await store.close();
 	});
 
-	test("fills a lost index from all of it, and says when the summary is damaged", async () => {
+	test("fills a lost index from all of it, and says when the summary is damaged", {
+		tags: "slow",
+	}, async () => {
 		await summarised();
 		await rm(join(directory, "index"), { recursive: true });
 		await truncate(join(directory, "journal.summary"), 50);

@@ -106,7 +106,9 @@ async function sealed(name: string): Promise<SealedHeadingParameters> {
 }
 
 describe("the federation's signature", () => {
-	it("is one, and the same at everybody, under the charter and a released model", async () => {
+	it("is one, and the same at everybody, under the charter and a released model", {
+		tags: "slow",
+	}, async () => {
 		const model = {
 			jobId: JOB,
 			name: "heart",

@@ -214,7 +214,9 @@ describe("an organization's trainers", () => {
 		await next;
 	});
 
-	it("release nothing of a private round in which the process is lost, and go on with the next one", async () => {
+	it("release nothing of a private round in which the process is lost, and go on with the next one", {
+		tags: "slow",
+	}, async () => {
 		const session = await attachments.attach("ward", { facts, arrays: arrays() });
 		const job = jobOf({
 			privacy: { mechanism: "site_gaussian", ...PROMISE },
@@ -242,7 +244,7 @@ describe("an organization's trainers", () => {
 		expect(warnings.map(({ err }) => err?.code)).toEqual(["trainer.other_records", undefined]);
 	});
 
-	it("go on when every record fails, which only the log shows", async () => {
+	it("go on when every record fails, which only the log shows", { tags: "slow" }, async () => {
 		const session = await attachments.attach("ward", { facts, arrays: arrays() });
 		const job = jobOf({ training: { expectedBatch: 100 } });
 		for (let round = 0; round < 4; round++) {
@@ -258,7 +260,9 @@ describe("an organization's trainers", () => {
 		}
 	});
 
-	it("are tried out for each job, and end it here once they have failed three times in a row", async () => {
+	it("are tried out for each job, and end it here once they have failed three times in a row", {
+		tags: "slow",
+	}, async () => {
 		const session = await attachments.attach("ward", { facts, arrays: arrays() });
 		const job = jobOf({ training: { expectedBatch: 100 } });
 		const sumsAsked = async (jobId: string, answer: number) => {

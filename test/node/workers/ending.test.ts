@@ -14,7 +14,9 @@ function started(script: string, task: unknown) {
 	return { word, pool, abort };
 }
 
-test("a training without end is aborted in the middle of a step, and the process lives on", async () => {
+test("a training without end is aborted in the middle of a step, and the process lives on", {
+	tags: "slow",
+}, async () => {
 	const { word: steps, pool, abort } = started("./descendingWorker.ts", Number.POSITIVE_INFINITY);
 	await expect.poll(() => Atomics.load(steps, 0), { timeout: 60_000 }).toBeGreaterThan(0);
 	await abort();

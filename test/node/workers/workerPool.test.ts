@@ -62,6 +62,7 @@ test("a task's error crosses with code, message and facts, and the worker lives 
 
 test.each(["exit", "throwLater"] as const)(
 	"a crash (%s) rejects its task alone; a fresh worker goes on",
+	{ tags: "slow" },
 	async (kind) => {
 		const crash = pool.run({ kind });
 		const next = pool.run(echo("after"));
@@ -78,7 +79,9 @@ test("a task over its time is ended", async () => {
 	expect(await pool.run(echo("after"))).toBe("after");
 });
 
-test("a task that keeps more memory than a thread may is ended; the others live on", async () => {
+test("a task that keeps more memory than a thread may is ended; the others live on", {
+	tags: "slow",
+}, async () => {
 	const limited = createWorkerPool<EchoTask, unknown>({ script, threads: 2, maximumMemoryMiB: 192 });
 	for (const as of ["buffers", "objects"] as const) {
 		const greedy = limited.run({ kind: "hold", mib: 280, as }, { group: "greedy" });

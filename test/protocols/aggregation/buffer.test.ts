@@ -70,7 +70,9 @@ describe("a buffered round", () => {
 		expect(survivors).toEqual([expect.toBeOneOf([1, 2]), 3, 4, 5]);
 	});
 
-	test("is not blocked by cheaters that take turns at holding a seat, and call the honest idle whenever they lead", () => {
+	test("is not blocked by cheaters that take turns at holding a seat, and call the honest idle whenever they lead", {
+		tags: "slow",
+	}, () => {
 		const cohort = new CohortSimulation({
 			members: 10,
 			corruption: 3,

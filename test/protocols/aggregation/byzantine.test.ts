@@ -143,15 +143,19 @@ describe("a bad message", () => {
 			({ meta }, _, key) => ({ message: { kind: "input", meta: resign(key, { ...meta, sid: hash }) } }),
 		],
 	];
-	test.each(inputs)("an input that is %s: its sender is blamed and left out", (_, change) => {
-		const cohort = new CohortSimulation({ minimumSurvivors: 3 });
-		corrupt(cohort, 3, "input", (message, { blob }) =>
-			change(message, blob as Uint8Array, cohort.keys[3] as SigningKey),
-		);
-		cohort.runUntilEnded(WITHOUT_3);
-		expect(blamed(cohort, 0)).toEqual(["3 aggregation.bad_input"]);
-		expectReleased(cohort, WITHOUT_3, WITHOUT_3);
-	});
+	test.each(inputs)(
+		"an input that is %s: its sender is blamed and left out",
+		{ tags: "slow" },
+		(_, change) => {
+			const cohort = new CohortSimulation({ minimumSurvivors: 3 });
+			corrupt(cohort, 3, "input", (message, { blob }) =>
+				change(message, blob as Uint8Array, cohort.keys[3] as SigningKey),
+			);
+			cohort.runUntilEnded(WITHOUT_3);
+			expect(blamed(cohort, 0)).toEqual(["3 aggregation.bad_input"]);
+			expectReleased(cohort, WITHOUT_3, WITHOUT_3);
+		},
+	);
 
 	test("an input outside the ring is refused where it is given", () => {
 		const cohort = new CohortSimulation({ modulusBits: 16 });
@@ -258,6 +262,7 @@ describe("a participant", () => {
 		[", where inputs are screened", { coordinates: 40, privateInputs: true, normBound: 20_000 }],
 	])(
 		"that also shared a wrong self seed spoils the sum, for which everybody can prove it guilty%s",
+		{ tags: "slow" },
 		(_, rules) => {
 			const lying = dealer(3, "shares another seed");
 			const cohort = new CohortSimulation({

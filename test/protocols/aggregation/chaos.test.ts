@@ -66,7 +66,7 @@ const COHORTS: Readonly<Record<string, CohortOptions>> = {
 };
 
 describe.each(Object.entries(COHORTS))("a cohort %s", (_, options) => {
-	test.each(SEEDS)("ends whatever happens to it (%i)", (seed) => {
+	test.each(SEEDS)("ends whatever happens to it (%i)", { tags: "slow" }, (seed) => {
 		const cohort = new CohortSimulation({ ...options, length: 9, seed, lossProbability: seed % 2 ? 0.1 : 0 });
 		disturb(cohort, seed);
 		const all = [...cohort.peers.keys()];

@@ -29,7 +29,7 @@ describe("the coordinator dies", () => {
 	] as const satisfies CohortMessage["kind"][];
 	for (const kind of kinds) {
 		for (const reaching of [0, 1, 4]) {
-			test(`at ${kind}, having reached ${reaching}: the others open one sum`, () => {
+			test(`at ${kind}, having reached ${reaching}: the others open one sum`, { tags: "slow" }, () => {
 				const cohort = new CohortSimulation({ members: 5, minimumSurvivors: 3 });
 				killCoordinatorAt(cohort, kind, reaching);
 				cohort.runUntilEnded(OTHERS);

@@ -54,24 +54,28 @@ describe("a sparse cohort", () => {
 		}
 	});
 
-	test.each(LAST_WORDS)("sums exactly without those that die instead of sending %s", (kind) => {
-		const cohort = sparseCohort();
-		dropAt(
-			cohort,
-			new Map([
-				[4, kind],
-				[9, kind],
-			]),
-			false,
-		);
-		const alive = [...cohort.peers.keys()].filter((index) => index !== 4 && index !== 9);
-		cohort.runUntilEnded(alive);
-		expectAgreement(cohort, alive);
-		for (const index of alive) expect(cohort.simulation.faults(cohort.peer(index))).toEqual([]);
-	});
+	test.each(LAST_WORDS)(
+		"sums exactly without those that die instead of sending %s",
+		{ tags: "slow" },
+		(kind) => {
+			const cohort = sparseCohort();
+			dropAt(
+				cohort,
+				new Map([
+					[4, kind],
+					[9, kind],
+				]),
+				false,
+			);
+			const alive = [...cohort.peers.keys()].filter((index) => index !== 4 && index !== 9);
+			cohort.runUntilEnded(alive);
+			expectAgreement(cohort, alive);
+			for (const index of alive) expect(cohort.simulation.faults(cohort.peer(index))).toEqual([]);
+		},
+	);
 });
 
-test("sums are exact for random dropouts in every phase, with lost messages", () => {
+test("sums are exact for random dropouts in every phase, with lost messages", { tags: "slow" }, () => {
 	let released = 0;
 	fc.assert(
 		fc.property(
@@ -102,7 +106,7 @@ test("sums are exact for random dropouts in every phase, with lost messages", ()
 describe("the coordinator of a sparse cohort dies", () => {
 	for (const kind of ["roster", "shares", "shareSet", "propose", "decision", "opening"] as const) {
 		for (const reaching of [0, 6, 13]) {
-			test(`at ${kind}, having reached ${reaching}: the others open one sum`, () => {
+			test(`at ${kind}, having reached ${reaching}: the others open one sum`, { tags: "slow" }, () => {
 				const cohort = sparseCohort();
 				const { simulation } = cohort;
 				let sent = 0;

@@ -64,7 +64,9 @@ test("sealed shares come back whole, with the proof of the tree that their deale
 	expect(() => kept.shareOf(members[0] as string, 0, 2)).toThrow();
 });
 
-test("a cohort larger than a turn sums exactly, though the first of it do not answer", () => {
+test("a cohort larger than a turn sums exactly, though the first of it do not answer", {
+	tags: "slow",
+}, () => {
 	const cohort = new CohortSimulation({
 		members: 72,
 		length: 4,

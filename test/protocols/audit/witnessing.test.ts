@@ -85,6 +85,7 @@ function federation(seed = 1, lossProbability = 0) {
 
 test.each([1, 2, 3])(
 	"under loss and restarts all logs are witnessed, none is accused, and then all rest (%i)",
+	{ tags: "slow" },
 	(seed) => {
 		const { network, run, start, disk, state, alarms, sign } = federation(seed, 0.2);
 		for (let size = 1; size <= 14; size++) {

@@ -8,7 +8,7 @@ describe("every order of messages, timers and restarts", () => {
 	it.each([
 		{ members: 3, corrupt: 0, restarts: true, worlds: 1_422, each: 5 },
 		{ members: 4, corrupt: 1, restarts: false, worlds: 38_000, each: 200 },
-	])("leads to one decision: $members members, $corrupt corrupt", (setting) => {
+	])("leads to one decision: $members members, $corrupt corrupt", { tags: "slow" }, (setting) => {
 		const endings = new Endings();
 		let turn = 0;
 		const found = exploreOrders(
@@ -26,7 +26,7 @@ describe("every order of messages, timers and restarts", () => {
 		expect(endings.runs).toBeGreaterThan(150);
 	});
 
-	it("shows two decisions when FINAL may follow SKIP", () => {
+	it("shows two decisions when FINAL may follow SKIP", { tags: "slow" }, () => {
 		const mayFinalize: typeof RULES.mayFinalize = (own, proven, iteration, value) =>
 			own.final === undefined && proven.notarized(iteration, value);
 		const setting = { members: 4, corrupt: 1, iterations: 2, restarts: false };
@@ -38,7 +38,7 @@ describe("every order of messages, timers and restarts", () => {
 it.each([
 	{ members: 3, corrupt: 0 },
 	{ members: 4, corrupt: 1 },
-])("journals alone suffice to go on: $members members, $corrupt corrupt", (setting) => {
+])("journals alone suffice to go on: $members members, $corrupt corrupt", { tags: "slow" }, (setting) => {
 	const endings = new Endings();
 	let turn = 0;
 	exploreStatements({ ...setting, iterations: 2 }, (signed) => {

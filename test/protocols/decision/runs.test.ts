@@ -5,7 +5,7 @@ import { Endings, randomCohorts, randomSituation } from "../../../testnet/simula
 import { sampleSize } from "../../sampleSize.ts";
 
 describe("after a time under an adversary's hand", () => {
-	it("every run comes to one decision, in time", () => {
+	it("every run comes to one decision, in time", { tags: "slow" }, () => {
 		const endings = new Endings();
 		let early = 0;
 		const runs = sampleSize(180);

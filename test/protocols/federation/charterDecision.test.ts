@@ -199,6 +199,7 @@ describe("absence", () => {
 
 	test.each(["x", "y", "z"])(
 		"members that only ever meet in pairs, and restart before each time, decide (%s)",
+		{ tags: "slow" },
 		(seed) => {
 			const net = new Simulation(`pairs ${seed}`);
 			const nodes = net.found(five);
@@ -235,7 +236,7 @@ describe("restarts", () => {
 		return kept.certificate.statement.kind === "vote" ? "notarization" : "decision";
 	};
 
-	test.each(phases)("of everybody after the first %s change nothing", (phase) => {
+	test.each(phases)("of everybody after the first %s change nothing", { tags: "slow" }, (phase) => {
 		const net = new Simulation(`restart after ${phase}`);
 		const nodes = net.found(five);
 		const [a] = nodes as [Node];

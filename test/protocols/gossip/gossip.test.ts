@@ -86,7 +86,7 @@ describe("churn", () => {
 		net.checkPromises();
 	});
 
-	it("a node killed at any time in a round says nothing else afterwards", () => {
+	it("a node killed at any time in a round says nothing else afterwards", { tags: "slow" }, () => {
 		for (const awayMs of [1, 2000]) {
 			for (let kill = 0; kill < 12; kill++) {
 				const net = new GossipSimulation({ members: 6, rounds: 6, step: 0.1, noise: 0.01, seed: kill + 1 });

@@ -108,7 +108,9 @@ describe("a computation on shares", () => {
 		run.checkResults(42n + 23n + 24n);
 	});
 
-	it("is over for who does not compute, too, if it never hears of the attempt that the others complete", () => {
+	it("is over for who does not compute, too, if it never hears of the attempt that the others complete", {
+		tags: "slow",
+	}, () => {
 		const whole = new MpcSimulation({ parties: 4, computing: 3 });
 		whole.run();
 		for (let atMs = 20; atMs < whole.simulation.nowMs; atMs += 30)

@@ -267,7 +267,7 @@ describe("rounds on shares", () => {
 		}
 	});
 
-	it("come to the same after a crash behind every record that a party writes", () => {
+	it("come to the same after a crash behind every record that a party writes", { tags: "slow" }, () => {
 		const written = run(AMONG_FOUR)[1]!.records.length;
 		for (let crashAfter = 1; crashAfter <= written; crashAfter++)
 			for (const { machine, isOver } of run({ ...AMONG_FOUR, crashAfter }))
@@ -289,7 +289,7 @@ describe("a round on shares whose computation fails", () => {
 	const inSecond = (task: RoundTask) => task.round === 1;
 	const peerOf = (participants: number, index: number): PeerId => keysForTests(participants)[index]!.peer;
 
-	it("begins again without who shares what is no vote, whoever crashes meanwhile", () => {
+	it("begins again without who shares what is no vote, whoever crashes meanwhile", { tags: "slow" }, () => {
 		const settings: Settings = {
 			participants: 5,
 			breaks: (index, task) => (index === 3 && inSecond(task) ? { vote: 2 } : undefined),

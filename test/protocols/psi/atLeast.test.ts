@@ -39,7 +39,7 @@ it.each([
 	[6, 4],
 	[5, 5],
 	[10, 6],
-])("tells each of %i organizations which of its own keys %i have", (count, atLeast) => {
+])("tells each of %i organizations which of its own keys %i have", { tags: "slow" }, (count, atLeast) => {
 	const comparison = comparisonOf(count, atLeast);
 	comparison.finish();
 	expectEnough(comparison, count, atLeast);
@@ -53,7 +53,7 @@ it("ends although messages are lost", () => {
 	expectEnough(comparison, 6, 4);
 });
 
-it("goes on after a crash of anybody at any moment", () => {
+it("goes on after a crash of anybody at any moment", { tags: "slow" }, () => {
 	for (let crashMs = 10; crashMs < 330; crashMs += 40) {
 		const comparison = comparisonOf(4, 3);
 		comparison.simulation.run({ untilMs: crashMs });

@@ -18,11 +18,15 @@ function expectCommon(lists: readonly (number[] | undefined)[], count: number): 
 	for (let place = 0; place < count; place++) expect(lists[place]).toEqual(lists[0]);
 }
 
-it.each([2, 3, 100])("tells %i organizations what all have in common, in one order", (count) => {
-	const comparison = new Comparison(count);
-	comparison.finish();
-	expectCommon(comparison.lists, count);
-});
+it.each([2, 3, 100])(
+	"tells %i organizations what all have in common, in one order",
+	{ tags: "slow" },
+	(count) => {
+		const comparison = new Comparison(count);
+		comparison.finish();
+		expectCommon(comparison.lists, count);
+	},
+);
 
 it("ends although messages are lost", () => {
 	const comparison = new Comparison(4, {}, 0.2);

@@ -11,7 +11,10 @@ const event = fc.record({
 });
 
 /** At most one member is away at a time, so that there is always a quorum. */
-test("whatever happens, members end with one key and their shares of it", { timeout: 60_000 }, () => {
+test("whatever happens, members end with one key and their shares of it", {
+	tags: "slow",
+	timeout: 60_000,
+}, () => {
 	fc.assert(
 		fc.property(fc.integer(), fc.array(event, { minLength: 1, maxLength: 8 }), (seed, events) => {
 			const federation = new KeySimulation({ members: 8, joined: 5, seed, lossProbability: 0.05 });

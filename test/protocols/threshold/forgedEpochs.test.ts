@@ -37,7 +37,7 @@ describe("a leader with t - 2 accomplices, more than the charter assumes, gets n
 			(record) => ({ ...record, dealings: record.dealings.with(1, record.dealings[0] as never) }),
 		],
 		["a new key", "renewal", 3, (record) => ({ ...record, plan: { ...record.plan, passesOn: false } })],
-	])("for %s in a %s of %i members", (_, occasion, members, forge) => {
+	])("for %s in a %s of %i members", { tags: "slow" }, (_, occasion, members, forge) => {
 		const federation =
 			occasion === "first key"
 				? new KeySimulation({ members })

@@ -25,7 +25,7 @@ const amended = (thresholdKey: object) => (federation: KeySimulation) =>
 
 describe("a federation's key", () => {
 	for (const members of [2, 3, 5, 10])
-		test(`is made once ${members} members are there`, () => {
+		test(`is made once ${members} members are there`, { tags: "slow" }, () => {
 			const federation = new KeySimulation({ members, rules: { minimumCohort: 2 } });
 			federation.run();
 			expect(federation.common).toMatchObject({ epoch: 1, charterVersion: federation.chain.head.version });
@@ -45,7 +45,7 @@ describe("a federation's key", () => {
 		expect(federation.common.threshold).toBe(3);
 	});
 
-	test("stays the same when all shares are renewed, by hand or in time", () => {
+	test("stays the same when all shares are renewed, by hand or in time", { tags: "slow" }, () => {
 		const federation = new KeySimulation({ rules: { thresholdKey: { refreshDays: 1 } } });
 		federation.run();
 		const before = publicKey(federation.common, "signing");
@@ -59,7 +59,7 @@ describe("a federation's key", () => {
 		expect(publicKey(federation.common, "signing")).toEqual(before);
 	});
 
-	test("is not renewed more than a dozen times an hour because one member asks", () => {
+	test("is not renewed more than a dozen times an hour because one member asks", { tags: "slow" }, () => {
 		const federation = new KeySimulation({ members: 3 });
 		federation.run();
 		for (let epoch = 2; epoch <= 12; epoch++) {
@@ -74,7 +74,7 @@ describe("a federation's key", () => {
 });
 
 describe("when the charter changes, the key is passed on", () => {
-	test("to members that join, and without those that leave", () => {
+	test("to members that join, and without those that leave", { tags: "slow" }, () => {
 		const federation = new KeySimulation({ members: 6, joined: 4 });
 		federation.run();
 		const before = publicKey(federation.common, "signing");
@@ -89,7 +89,7 @@ describe("when the charter changes, the key is passed on", () => {
 		expect(publicKey(federation.common, "signing")).toEqual(before);
 	});
 
-	test("although a member leaves while it is being passed on", () => {
+	test("although a member leaves while it is being passed on", { tags: "slow" }, () => {
 		const federation = new KeySimulation({ members: 7, joined: 6 });
 		federation.run();
 		const before = publicKey(federation.common, "signing");
@@ -108,7 +108,7 @@ describe("when the charter changes, the key is passed on", () => {
 		expect(publicKey(federation.common, "signing")).toEqual(before);
 	});
 
-	test("with another threshold, within its limits", () => {
+	test("with another threshold, within its limits", { tags: "slow" }, () => {
 		const federation = new KeySimulation({ members: 5 });
 		federation.run();
 		const before = publicKey(federation.common, "signing");
@@ -142,7 +142,7 @@ describe("when the charter changes, the key is passed on", () => {
 });
 
 describe("a silent member", () => {
-	test("is done without, whichever it is", () => {
+	test("is done without, whichever it is", { tags: "slow" }, () => {
 		for (const silent of [0, 1, 2, 3, 4]) {
 			const federation = new KeySimulation({ seed: 3 });
 			federation.crash(silent);
@@ -155,7 +155,7 @@ describe("a silent member", () => {
 	});
 
 	for (const kind of ["dealing", "status", "decision"] as const)
-		test(`that sends no ${kind} holds nobody up`, () => {
+		test(`that sends no ${kind} holds nobody up`, { tags: "slow" }, () => {
 			for (const silent of [0, 3]) {
 				const federation = new KeySimulation();
 				federation.simulation.intercept(({ from, message }) =>
@@ -287,7 +287,9 @@ describe("a member that sends garbage", () => {
 		return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, garbled(one, random)]));
 	}
 
-	test("keeps nobody from making, renewing and repairing the key, and convicts only itself", () => {
+	test("keeps nobody from making, renewing and repairing the key, and convicts only itself", {
+		tags: "slow",
+	}, () => {
 		const random = seededRandom(7);
 		const federation = new KeySimulation({ members: 6 });
 		const corrupt = federation.peer(2);
@@ -343,7 +345,7 @@ describe("a crash", () => {
 	}
 
 	for (const epoch of [1, 2])
-		test(`at any write leaves a member able to go on, in epoch ${epoch}`, () => {
+		test(`at any write leaves a member able to go on, in epoch ${epoch}`, { tags: "slow" }, () => {
 			const whole = new KeySimulation({ seed: 2 });
 			whole.run(1);
 			// Permits come last, and change nothing for the member itself.
@@ -372,7 +374,7 @@ describe("a crash", () => {
 });
 
 describe("a lost share", () => {
-	test("comes back although a helper keeps its pieces to itself", () => {
+	test("comes back although a helper keeps its pieces to itself", { tags: "slow" }, () => {
 		const federation = new KeySimulation({ members: 7, rules: { thresholdKey: { threshold: 5 } } });
 		federation.run();
 		federation.simulation.intercept(({ from, message }) =>
@@ -408,7 +410,7 @@ describe("a lost share", () => {
 		expect(federation.key(2)?.share).toEqual(share);
 	});
 
-	test("comes back although a helper sends wrong pieces, which names it", () => {
+	test("comes back although a helper sends wrong pieces, which names it", { tags: "slow" }, () => {
 		// Five of the six others have to help: at first never without one of the two.
 		const federation = new KeySimulation({ members: 7, rules: { thresholdKey: { threshold: 5 } } });
 		federation.run();

@@ -42,6 +42,7 @@ test("a member whose charge is refused offers no more in that round", () => {
 
 test.each(["bundle", "ack", "input"] as const)(
 	"a member that takes a seat and withholds its %s is passed over by the next coordinator",
+	{ tags: "slow" },
 	(kind) => {
 		const { job, fast, other } = withFastMember();
 		job.rewrite(fast, "open", () => null);

@@ -41,7 +41,7 @@ const timesOf = (results: readonly RoundResult[], peer: string) =>
 	results.filter(({ survivors }) => survivors.includes(peer)).length;
 
 describe("buffered rounds", () => {
-	test("leave out what is too long, by certificate and for good, and go on", () => {
+	test("leave out what is too long, by certificate and for good, and go on", { tags: "slow" }, () => {
 		const LENGTH = 20;
 		const OFFENDER = 1;
 		const job = new JobSimulation({

@@ -81,7 +81,9 @@ describe("a Byzantine coordinator", () => {
 	});
 
 	for (const members of [5, 7]) {
-		test(`that proposes two survivor sets to ${members} cannot get two results, nor stop the job`, () => {
+		test(`that proposes two survivor sets to ${members} cannot get two results, nor stop the job`, {
+			tags: "slow",
+		}, () => {
 			const job = new JobSimulation({ members, corruption: 1, rounds: 2, minimumSurvivors: 3 });
 			const liar = job.coordinator;
 			const key = job.keys[liar] as SigningKey;

@@ -40,7 +40,9 @@ function disturb(job: JobSimulation, seed: number, calmAtMs: number): void {
 }
 
 for (let seed = 1; seed <= sampleSize(10); seed++) {
-	test(`random disturbances (seed ${seed}): one chain of results, and it is completed once all is calm`, () => {
+	test(`random disturbances (seed ${seed}): one chain of results, and it is completed once all is calm`, {
+		tags: "slow",
+	}, () => {
 		const members = [4, 5, 7][seed % 3] as number;
 		const job = new JobSimulation({
 			members,

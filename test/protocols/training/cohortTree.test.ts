@@ -44,7 +44,7 @@ describe("a job over a tree of cohorts", () => {
 		for (const index of job.peers.keys()) expect(job.faultCodes(index)).toEqual([]);
 	});
 
-	test("goes on without a participant that is killed, and takes it in again", () => {
+	test("goes on without a participant that is killed, and takes it in again", { tags: "slow" }, () => {
 		const { job, bystanders } = treeJob({ rounds: 8 });
 		let victim = -1;
 		job.onSend(
@@ -66,6 +66,7 @@ describe("a job over a tree of cohorts", () => {
 
 	test.each([["input"], ["propose"], ["reveal"]])(
 		"replaces a cohort's coordinator killed at the first %s, and the round has its cohort",
+		{ tags: "slow" },
 		(kind) => {
 			const { job, bystanders } = treeJob({ rounds: 2 });
 			let victim = -1;
@@ -106,7 +107,9 @@ describe("a job over a tree of cohorts", () => {
 		expect(job.coordinator).not.toBe(killed);
 	});
 
-	test("leaves out a cohort that is down, whose members catch up when they are back", () => {
+	test("leaves out a cohort that is down, whose members catch up when they are back", {
+		tags: "slow",
+	}, () => {
 		const { job, bystanders } = treeJob({ rounds: 5 });
 		let down: number[] = [];
 		job.onSend(
@@ -148,7 +151,9 @@ describe("a job over a tree of cohorts", () => {
 			expect(outcome === "void" ? 12 : survivors.length).toBeGreaterThanOrEqual(8);
 	});
 
-	test("ends every round under crashes, restarts and losses with one chain of results", () => {
+	test("ends every round under crashes, restarts and losses with one chain of results", {
+		tags: "slow",
+	}, () => {
 		const { job } = treeJob({ rounds: 4, seed: 1, lossProbability: 0.02 });
 		for (let k = 0; k < 6; k++) {
 			const victim = (7 + k * 5) % 12;

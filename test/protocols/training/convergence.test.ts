@@ -129,7 +129,9 @@ function course(mode: "synchronous" | "buffered", rounds: number): { atMs: numbe
 	return accuracies;
 }
 
-test("buffered rounds reach the same accuracy in less than half the time of synchronous ones", () => {
+test("buffered rounds reach the same accuracy in less than half the time of synchronous ones", {
+	tags: "slow",
+}, () => {
 	const synchronous = course("synchronous", 9);
 	const buffered = course("buffered", 12);
 	const goal = 0.84;

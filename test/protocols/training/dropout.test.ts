@@ -38,7 +38,7 @@ describe("a participant that was away", () => {
 		expect(results[5]?.survivors).toContain(job.peer(sleeper));
 	});
 
-	test("at every phase restarts at once without contradicting itself", () => {
+	test("at every phase restarts at once without contradicting itself", { tags: "slow" }, () => {
 		for (const phase of PHASES) {
 			const job = new JobSimulation({ members: 5, rounds: 2 });
 			job.onSend(

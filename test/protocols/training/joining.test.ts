@@ -91,7 +91,7 @@ describe("a generation", () => {
 		expect(roundsOf(job, 5).at(-1)).toBe(7);
 	});
 
-	test("holds after a restart of everybody, whenever that comes", () => {
+	test("holds after a restart of everybody, whenever that comes", { tags: "slow" }, () => {
 		for (const kind of ["vote", "notarized", "decided", "reveal", "status"]) {
 			const job = lateJob({ rounds: 5, seed: 7 });
 			runTo(job, 1);

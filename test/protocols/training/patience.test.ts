@@ -39,7 +39,9 @@ describe("long phases", () => {
 		expect(job.check()).toMatchObject([{ outcome: "released", attempt: 0, survivors: job.peers }]);
 	});
 
-	test("are for contributions alone where a job says so: silence elsewhere holds nobody up for long", () => {
+	test("are for contributions alone where a job says so: silence elsewhere holds nobody up for long", {
+		tags: "slow",
+	}, () => {
 		const slow = (silent: boolean) => {
 			const job: JobSimulation = new JobSimulation({
 				members: 5,

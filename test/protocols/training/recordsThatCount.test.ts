@@ -51,7 +51,9 @@ function certifiedBy(records: Records) {
 	return records.map(decodeWriteAhead).flatMap((promise) => rounds.take(promise));
 }
 
-test("bind a node and tell it as much as all records do, whenever it stops and summaries are written", () => {
+test("bind a node and tell it as much as all records do, whenever it stops and summaries are written", {
+	tags: "slow",
+}, () => {
 	const job = disturbed();
 	const place = fc.double({ min: 0, max: 1, noNaN: true });
 	const places = fc.tuple(place, place, place).map((all) => all.toSorted((a, b) => a - b));

@@ -33,7 +33,9 @@ function screenedJob(settings: JobSimulationOptions, rules: Partial<ValidationRu
 const OFFENDER = 2;
 const tooLong = () => new Uint32Array(LENGTH).fill(40_000_000);
 
-test("an offender is out of the sum at once, and of every later round by certificate", () => {
+test("an offender is out of the sum at once, and of every later round by certificate", {
+	tags: "slow",
+}, () => {
 	const job = screenedJob({ contribution: (index) => (index === OFFENDER ? tooLong() : undefined) });
 	job.run();
 	const results = job.check();
@@ -51,7 +53,9 @@ test("an offender is out of the sum at once, and of every later round by certifi
 	]);
 });
 
-test("an offender that coordinates goes on coordinating, and is out of the sums all the same", () => {
+test("an offender that coordinates goes on coordinating, and is out of the sums all the same", {
+	tags: "slow",
+}, () => {
 	let coordinator = -1;
 	const job = screenedJob({ contribution: (index) => (index === coordinator ? tooLong() : undefined) });
 	coordinator = job.coordinator;
@@ -64,7 +68,7 @@ test("an offender that coordinates goes on coordinating, and is out of the sums 
 	expect(job.job(0).coordinator).toBe(job.peer(coordinator));
 });
 
-test("nobody is excluded where all keep to the bound", () => {
+test("nobody is excluded where all keep to the bound", { tags: "slow" }, () => {
 	const job = screenedJob({ rounds: 2 });
 	job.run();
 	for (const { survivors, excluded } of job.check()) {
@@ -89,6 +93,7 @@ test("a sum that rests on a lie is void, and its author out of the rounds that f
 
 test.each(["screen", "statement", "propose", "notarized", "decided", "opening"])(
 	"a coordinator that dies at the first %s leaves one chain of results, without the offender",
+	{ tags: "slow" },
 	(kind) => {
 		const job = screenedJob({
 			rounds: 2,
@@ -107,7 +112,9 @@ test.each(["screen", "statement", "propose", "notarized", "decided", "opening"])
 	},
 );
 
-test("those who are not asked judge the screening too: a selection may be smaller than a quorum", () => {
+test("those who are not asked judge the screening too: a selection may be smaller than a quorum", {
+	tags: "slow",
+}, () => {
 	const minimumSurvivors = 3;
 	const job = new JobSimulation({
 		members: 8,
@@ -180,7 +187,7 @@ test("a field that a value's hash leaves out cannot be added to a round that is 
 	expect(job.check().map(({ outcome, generation }) => [outcome, generation])).toEqual([["void", undefined]]);
 });
 
-test("no round is given up while too few sites are there for any sum", () => {
+test("no round is given up while too few sites are there for any sum", { tags: "slow" }, () => {
 	const job = screenedJob({ rounds: 2, minimumSurvivors: 6 });
 	job.simulation.at(1, () => job.crash(5));
 	job.run(3_600_000, () => false);

@@ -57,7 +57,7 @@ describe.each([
 	{ strategy: "availability", size: 4 },
 	{ strategy: "fair", size: 4 },
 ])("$strategy", (choice) => {
-	test("every round sums the selected; all vote, and all have the same model", () => {
+	test("every round sums the selected; all vote, and all have the same model", { tags: "slow" }, () => {
 		const job = selecting(choice, { rounds: 2 });
 		job.run(60_000);
 		const results = job.check();
@@ -137,7 +137,7 @@ describe("a job with a selection", () => {
 		expect(results[0]?.survivors).toHaveLength(6);
 	});
 
-	test("selects alike at a node that was away, and at one that restarted", () => {
+	test("selects alike at a node that was away, and at one that restarted", { tags: "slow" }, () => {
 		const job = selecting({ strategy: "availability", size: 5 }, { rounds: 6, seed: 4 });
 		job.onSend("result_ballot", () => job.crash(7), { round: 1, from: 7 });
 		job.onSend("result_ballot", () => job.restart(7), { round: 3 });

@@ -64,6 +64,7 @@ test.each([
 	[3, "member"],
 ] as const)(
 	"a job of %i cohorts excludes a %s that spoils its cohort's sum, and finishes",
+	{ tags: "slow" },
 	(cohorts, role) => {
 		const { job, honest, expectExcluded } = spoiledJob(cohorts, role);
 		job.run(120_000);

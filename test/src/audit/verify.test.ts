@@ -153,7 +153,7 @@ test("only the policy's keys count, each once, as its groups say", async () => {
 	});
 });
 
-test("a bundle is read in pieces, and no line may be endless", async () => {
+test("a bundle is read in pieces, and no line may be endless", { tags: "slow" }, async () => {
 	const large = logOf(
 		Array.from({ length: 7 }, (_, index) => JSON.stringify({ index, text: "x".repeat(700_000) })),
 	);
@@ -166,6 +166,7 @@ test("a bundle is read in pieces, and no line may be endless", async () => {
 
 test.runIf(hasPython)(
 	"both verifiers name the same flaw in 1,500 random mutations, and accept no changed file",
+	{ tags: "slow" },
 	async () => {
 		const random = seededRandomForTests(16);
 		const below = (end: number) => Math.floor(random() * end);

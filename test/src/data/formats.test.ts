@@ -237,7 +237,7 @@ describe("a file with one record more", () => {
 		["numbers without a schema", undefined, NUMBERS],
 		["dates without a century", ANY_DATE, DATES],
 		["dates without a schema", undefined, [...DATES.slice(0, 6), "03/04/1980", "01/01/1980", "x", "x"]],
-	])("is refused, or its other records are read the same: %s", async (_, as, texts) => {
+	])("is refused, or its other records are read the same: %s", { tags: "slow" }, async (_, as, texts) => {
 		const record = fc.array(fc.constantFrom(...texts), { minLength: 2, maxLength: 2 });
 		const repeated = fc.tuple(record, fc.constantFrom(1, 1, 2, 10));
 		const options = fc.constantFrom<Options>(

@@ -86,7 +86,7 @@ describe("prepare", () => {
 
 describe("the catalog", () => {
 	for (const [name, { rows, description: entry }] of catalog) {
-		it(`loads ${name} and brings it into shape`, async () => {
+		it(`loads ${name} and brings it into shape`, { tags: "slow" }, async () => {
 			expect(datasetSchemaShape.safeParse(entry).success).toBe(true);
 			const prepared = prepare(await loadCatalogDataset(name, dataFolder), entry);
 			expect(prepared.rows).toBe(rows);

@@ -112,7 +112,9 @@ describe("a query's round", () => {
 		}
 	});
 
-	it("contributes noise of this site's share, never the exact numbers, and less than the stated distance off", () => {
+	it("contributes noise of this site's share, never the exact numbers, and less than the stated distance off", {
+		tags: "slow",
+	}, () => {
 		const exact = queryLocalVector(records, query, plan);
 		let squares = 0;
 		const draws = 200;

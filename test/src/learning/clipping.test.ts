@@ -145,7 +145,9 @@ describe.each<BackendName>(["onnx", "tfjs"])("on %s", (backend) => {
 });
 
 describe.each(Object.entries(LAYER_MODELS))("%s", (_, model) => {
-	test("parameters, features and labels of any size do not carry a record beyond the norm", async () => {
+	test("parameters, features and labels of any size do not carry a record beyond the norm", {
+		tags: "slow",
+	}, async () => {
 		const trainer = await createTrainer({ model });
 		const layout = parameterLayout(model);
 		const groups = clippingGroups(model, "perLayer");

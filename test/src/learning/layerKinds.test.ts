@@ -168,7 +168,9 @@ describe.each(Object.entries(LAYER_MODELS))("%s", (_, model) => {
 			expect(relativeDistance(byLayer, scaledSum(factor, good))).toBeLessThan(TOLERANCE);
 		});
 
-		test("no record, however extreme its values, contributes more than the norm or disturbs the others", async () => {
+		test("no record, however extreme its values, contributes more than the norm or disturbs the others", {
+			tags: "slow",
+		}, async () => {
 			const clean = await trainer.clippedGradientSum(parameters, rowsOf(batch, model.inputs, 1, ROWS), {
 				mode: "flat",
 				norm: 1e-3,

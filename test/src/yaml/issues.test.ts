@@ -126,7 +126,7 @@ describe("no mistake gets a stock message", () => {
 		...Map.groupBy(jobs, ({ job }) => [job.technique, "program" in job].join()).values(),
 	];
 
-	it.each(oneOfEachKind.map(([first]) => first!))("in $name", ({ job }) => {
+	it.each(oneOfEachKind.map(([first]) => first!))("in $name", { tags: "slow" }, ({ job }) => {
 		expectExplained(job, (text) => parseOpenJob(text, "job.yaml"));
 	});
 

@@ -162,7 +162,7 @@ program:
 		});
 	});
 
-	it("answers any damaged job with a job or a typed error", () => {
+	it("answers any damaged job with a job or a typed error", { tags: "slow" }, () => {
 		const pieces = fc.constantFrom(
 			..."\t\n\r :-[]{},#&*!|>'\"?%“\u00a0",
 			"<<: ",
@@ -213,7 +213,7 @@ describe("limits of a YAML file", () => {
 		expect(() => mapping("a: &a [*a]")).toThrow("contains it");
 	});
 
-	it("lists the first problems of many and counts the others", () => {
+	it("lists the first problems of many and counts the others", { tags: "slow" }, () => {
 		const keys = Array.from({ length: 20_000 }, (_, i) => `k${i}: 1\n`).join("");
 		expect(() => schema(SCHEMA + keys)).toThrow(/"k49".*\nf\.yaml: 19950 more problems$/);
 	});

@@ -36,7 +36,7 @@ describe("standard circuits, written down as Bristol Fashion, read again and gar
 		});
 	};
 
-	it("AES-128: the example of FIPS 197, appendix C.1", () => {
+	it("AES-128: the example of FIPS 197, appendix C.1", { tags: "slow" }, () => {
 		const circuit = readAgain(256, [128, 128], (to, inputs) => {
 			const bytes = cut(inputs, 8);
 			return aes128(to, bytes.slice(0, 16), bytes.slice(16)).flat();
@@ -46,7 +46,7 @@ describe("standard circuits, written down as Bristol Fashion, read again and gar
 		expect(hexOf(out as Uint8Array[])).toBe("69c4e0d86a7b0430d8cdb78070b4c55a");
 	});
 
-	it('SHA-256: "abc", the example of FIPS 180-4', () => {
+	it('SHA-256: "abc", the example of FIPS 180-4', { tags: "slow" }, () => {
 		// Words are big-endian.
 		const turned = (bits: Bits) => cut(bits, 8).reverse().flat();
 		const circuit = readAgain(512, [512], (to, inputs) =>

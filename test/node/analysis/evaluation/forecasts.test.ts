@@ -79,7 +79,7 @@ function forecasts(completed: JobDetail[] = [], run = performForecast): Forecast
 	});
 }
 
-it("forecasts on public records, and holds the finished job against that", async () => {
+it("forecasts on public records, and holds the finished job against that", { tags: "slow" }, async () => {
 	const before = trained(0.9);
 	const { forecast } = await forecasts().make({ spec, standIn: publicFile }, as("admin"));
 	expect(forecast).toMatchObject({
@@ -112,7 +112,7 @@ it("forecasts on public records, and holds the finished job against that", async
 	);
 });
 
-it("goes by an earlier job, or by what the caller expects", async () => {
+it("goes by an earlier job, or by what the caller expects", { tags: "slow" }, async () => {
 	const node = forecasts([trained(0.8)]);
 	const { forecast: again } = await node.make({ spec }, as("data_scientist"));
 	expect(again).toMatchObject({ basis: "earlier_job", value: expect.closeTo(0.8, 1) });

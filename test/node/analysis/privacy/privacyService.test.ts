@@ -94,7 +94,7 @@ afterAll(async () => {
 });
 
 describe("planning", () => {
-	it("divides a budget over phases", async () => {
+	it("divides a budget over phases", { tags: "slow" }, async () => {
 		const phase = { rounds: 4, samplingProbability: 1, sensitivity: 1, weight: 1 };
 		const phases = [
 			{ ...phase, name: "early" },
@@ -185,7 +185,9 @@ describe("an audit of a job on the node's own records", () => {
 		significance: 1e-6,
 	};
 
-	it("trains with canaries in the worker and finds no violation in a sound job", async () => {
+	it("trains with canaries in the worker and finds no violation in a sound job", {
+		tags: "slow",
+	}, async () => {
 		const result = await privacy.audit(params, context);
 		expect(result).toMatchObject({ canaries: 300, rounds: 3, violated: false });
 		expect(result.claimedEpsilon).toBeLessThanOrEqual(8);

@@ -118,7 +118,9 @@ async function audit() {
 }
 
 describe("questions to one's own records", () => {
-	it("are refused before any charge above the policy's epsilon, however the noise is stated", async () => {
+	it("are refused before any charge above the policy's epsilon, however the noise is stated", {
+		tags: "slow",
+	}, async () => {
 		const queries = await service();
 		policy.maximumQueryEpsilon = 1;
 		onTestFinished(() => {
@@ -149,7 +151,9 @@ describe("questions to one's own records", () => {
 		expect(report.charges).toMatchObject({ total: 2, released: 2, wasted: 0, open: 0 });
 	});
 
-	it("keep the epsilon and delta that are stated, with what is charged beside the event", async () => {
+	it("keep the epsilon and delta that are stated, with what is charged beside the event", {
+		tags: "slow",
+	}, async () => {
 		const queries = await service();
 		for (const privacy of [{ epsilon: 1, delta: 1e-6 }, { noiseMultiplier: 5 }]) {
 			const { id, charged } = await queries.ask(count(privacy), context);
@@ -223,7 +227,7 @@ describe("questions to one's own records", () => {
 		});
 	});
 
-	it("asked together never spend more than there is", async () => {
+	it("asked together never spend more than there is", { tags: "slow" }, async () => {
 		const queries = await service();
 		const asked = await Promise.allSettled(
 			Array.from({ length: 8 }, () => queries.ask(count({ epsilon: 1 }), context)),

@@ -45,7 +45,9 @@ afterEach(() => tunings.stop());
 
 const start = () => tunings.start({ spec: JSON.parse(JSON.stringify(job)), tuning }, context);
 
-it("tells outcomes at times that were set before the first trial, one tuning after the other", async () => {
+it("tells outcomes at times that were set before the first trial, one tuning after the other", {
+	tags: "slow",
+}, async () => {
 	const ids = (await Promise.all([start(), start()])).map(({ id }) => id);
 	const toldAt = new Map<string, string>();
 	for (let open = ids; open.length > 0; await setTimeout(5)) {
@@ -71,7 +73,7 @@ it("tells outcomes at times that were set before the first trial, one tuning aft
 		await vi.waitFor(() => expect(kept.get(`${id}/train`)?.utilityMetrics).toHaveProperty("score"));
 });
 
-it("tells an outcome that was found before a restart by its time", async () => {
+it("tells an outcome that was found before a restart by its time", { tags: "slow" }, async () => {
 	const { id } = await start();
 	// The outcome is on the disk before it may be told.
 	while (kept.get(`${id}/train`)?.parameters.hiddenUntil === undefined) await setTimeout(1);

@@ -123,7 +123,7 @@ describe("job watch", () => {
 		});
 	});
 
-	it("gives up after --timeout", async () => {
+	it("gives up after --timeout", { tags: "slow" }, async () => {
 		const { code, stderr } = await watch("--timeout", "0.5").ended;
 		expect(code).toBe(exitCodes.timedOut);
 		expect(stderr).toContain("did not end within 0.5 s. (job.watch_timeout)");

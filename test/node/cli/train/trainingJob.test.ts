@@ -32,6 +32,7 @@ const ALONE = { participants: 1, corruption: 0, minimumSurvivors: 1 };
 const FILTER = { epsilonLimit: 10, deltaLimit: 1e-5, weights: "broad" } as const;
 
 it("sizes a job for which the ledger states at most the command's epsilon, and not far less", {
+	tags: "slow",
 	timeout: 240_000,
 }, () => {
 	const filters = fc.constantFrom(FILTER, { epsilonLimit: 50, deltaLimit: 1e-7, weights: "peaked" } as const);
@@ -109,6 +110,7 @@ it("refuses an epsilon that the ledger cannot state, whatever the noise", () => 
 });
 
 it("sizes a job that the node accepts, for any size, split and likely noise, without the node's own figure", {
+	tags: "slow",
 	timeout: 120_000,
 }, () => {
 	const noises = fc.double({ min: -14, max: 14, noNaN: true });

@@ -74,7 +74,7 @@ describe("a file without a header", () => {
 		});
 	});
 
-	it("follows columnOrder, with or without the ignored columns and the label", async () => {
+	it("follows columnOrder, with or without the ignored columns and the label", { tags: "slow" }, async () => {
 		const columnOrder = ["id", "ill", "dose", "age"];
 		const ordered = schemaOf({ age: NUMBER, dose: NUMBER }, { label, ignore: ["id"], columnOrder });
 		for (const [content, description] of [
@@ -164,7 +164,7 @@ describe("row names", () => {
 		["R's write.table with tabs", "age\tdose\till\na\t20\t1.5\tno\nb\t31\t2.5\tyes\n"],
 		["pandas", ",age,dose,ill\n0,20,1.5,no\n1,31,2.5,yes\n"],
 		["pandas, saved twice", ",Unnamed: 0,age,dose,ill\n0,0,20,1.5,no\n1,1,31,2.5,yes\n"],
-	])("of %s are ignored with a warning, and not proposed", async (_, content) => {
+	])("of %s are ignored with a warning, and not proposed", { tags: "slow" }, async (_, content) => {
 		const path = saved(content);
 		expect([...(await recordsIn(unread(path), patients)).features]).toEqual([20, 1.5, 31, 2.5]);
 		expect((await surveyed(unread(path), patients)).summary.warnings?.[0]).toMatch(/row names/);

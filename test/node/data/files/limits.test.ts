@@ -22,7 +22,7 @@ const rowsIn = async (content: string | Uint8Array) =>
 const pastLimit = (message: RegExp) => refusal("data.past_limit", message);
 
 describe("a limit is named just past its edge:", () => {
-	it("the length of a line", async () => {
+	it("the length of a line", { tags: "slow" }, async () => {
 		const text = (bytes: number) => `age,note\r\n1,a\r\n2,${"x".repeat(bytes - 2)}\r\n3,b\r\n`;
 		expect(await rowsIn(text(MAX_LINE_BYTES))).toBe(3);
 		await expect(rowsIn(text(MAX_LINE_BYTES + 1))).rejects.toMatchObject(
@@ -34,7 +34,7 @@ describe("a limit is named just past its edge:", () => {
 		["", 1],
 		["age,note\n1,", 2],
 		['age,note\n1,"', 2],
-	])("a line of 300 MB after %j, without reading it", async (start, line) => {
+	])("a line of 300 MB after %j, without reading it", { tags: "slow" }, async (start, line) => {
 		const megabyte = gzipSync("x".repeat(1e6));
 		// Reading to the end would find the gzip file cut short.
 		const packed = Buffer.concat([gzipSync(`${start}x`), ...Array(300).fill(megabyte)]).subarray(0, -9);
@@ -43,7 +43,7 @@ describe("a limit is named just past its edge:", () => {
 		);
 	});
 
-	it("the number of columns", async () => {
+	it("the number of columns", { tags: "slow" }, async () => {
 		const wide = (columns: number) => saved(`age${",c".repeat(columns - 1)}\n1${",2".repeat(columns - 1)}\n`);
 		expect((await recognized({ path: wide(MAX_COLUMNS) }, ages)).format?.cells).toBe(MAX_COLUMNS);
 		for (const columns of [MAX_COLUMNS + 1, 3_000_000])
@@ -68,7 +68,7 @@ describe("a limit is named just past its edge:", () => {
 			await expect(rowsIn(text)).rejects.toMatchObject(pastLimit(/limit of 1,000 levels/));
 	});
 
-	it("the length of a JSON record", async () => {
+	it("the length of a JSON record", { tags: "slow" }, async () => {
 		const record = (bytes: number) => `{"age":1}\n{"age":1,"note":"${"x".repeat(bytes - 19)}"}\n`;
 		expect(await rowsIn(record(MAX_JSON_RECORD_BYTES))).toBe(2);
 		await expect(rowsIn(record(MAX_JSON_RECORD_BYTES + 1))).rejects.toMatchObject(
@@ -78,7 +78,7 @@ describe("a limit is named just past its edge:", () => {
 });
 
 describe("no pass ends early", () => {
-	it("at a damaged row group of a Parquet file", async () => {
+	it("at a damaged row group of a Parquet file", { tags: "slow" }, async () => {
 		const path = join(folder, "whole.parquet");
 		const instance = await DuckDBInstance.create(":memory:", { threads: "1" });
 		const connection = await instance.connect();
@@ -110,7 +110,7 @@ describe("no pass ends early", () => {
 		await expect(measured).rejects.toMatchObject(error);
 	});
 
-	it("at a first NA in record 290,001", async () => {
+	it("at a first NA in record 290,001", { tags: "slow" }, async () => {
 		expect(await rowsIn(`age\n${"50.5\n".repeat(290_000)}NA\n${"7\n".repeat(9999)}`)).toBe(300_000);
 	});
 

@@ -123,7 +123,9 @@ function column(...cells: (string | number)[]): string {
 	return saved(workbook(HEADER + cells.map((cell) => `<row>${xml(cell)}</row>`).join("")));
 }
 
-it("lets texts alone decide the decimal mark, and keeps the values of stored numbers", async () => {
+it("lets texts alone decide the decimal mark, and keeps the values of stored numbers", {
+	tags: "slow",
+}, async () => {
 	const valuesIn = async (name: object, ...cells: (string | number)[]) => [
 		...(await recordsIn(unread(column(...cells)), schemaOf({ name }))).features,
 	];

@@ -77,7 +77,7 @@ describe("the measured schema", () => {
 			"with extreme values",
 			[...rows, "1,1,x,1e39,east,2099-01-01,No,ill", "1,1,x,-inf,east,1901-01-01,No,none"],
 		],
-	])("is the same for a table %s, and reads all of its records", async (_, table) => {
+	])("is the same for a table %s, and reads all of its records", { tags: "slow" }, async (_, table) => {
 		const { path, schema } = await measure(header, table);
 		expect(schema).toEqual(expected);
 		const records = prepare(await loadRecords(path, schema), schema);

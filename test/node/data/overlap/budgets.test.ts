@@ -158,7 +158,7 @@ async function spend(name: string, partition: "train" | "heldOut"): Promise<numb
 	return budgets.ledger.spent(name).epsilon;
 }
 
-it("shares the account of an edited copy, warns, and logs names only", async () => {
+it("shares the account of an edited copy, warns, and logs names only", { tags: "slow" }, async () => {
 	await add("first", A);
 	const added = await add("second", A.slice(1));
 	expect(added.warnings).toEqual([
@@ -181,7 +181,9 @@ it("shares the account of an edited copy, warns, and logs names only", async () 
 	expect(accountOf("other")).toBe("other");
 });
 
-it("recognizes records as Parquet, in Postgres and with other number spelling", async () => {
+it("recognizes records as Parquet, in Postgres and with other number spelling", {
+	tags: "slow",
+}, async () => {
 	await add("first", A);
 	const parquet = join(folder, "copy.parquet");
 	const engine = await DuckDBInstance.create();
@@ -216,7 +218,9 @@ it("recognizes records as Parquet, in Postgres and with other number spelling", 
 	expect(["parquet", "spelled", "database"].map(accountOf)).toEqual(Array(3).fill("first"));
 });
 
-it("adds up costs if the split differs, and takes the larger part only if it is the same", async () => {
+it("adds up costs if the split differs, and takes the larger part only if it is the same", {
+	tags: "slow",
+}, async () => {
 	await add("first", A);
 	const one = await spend("first", "train");
 	await add("copy", A.toReversed());
@@ -225,7 +229,7 @@ it("adds up costs if the split differs, and takes the larger part only if it is 
 	expect(await spend("shorter", "heldOut")).toBeGreaterThan(1.2 * one);
 });
 
-it("adds up costs when a file comes back under its name with rescaled values", async () => {
+it("adds up costs when a file comes back under its name with rescaled values", { tags: "slow" }, async () => {
 	await add("first", A);
 	const one = await spend("first", "train");
 	await datasets.remove({ name: "first" });
@@ -239,7 +243,9 @@ it("adds up costs when a file comes back under its name with rescaled values", a
 	expect(await spend("first", "heldOut")).toBeGreaterThan(1.2 * one);
 });
 
-it("remembers every version of a removed dataset, and files that are added at once", async () => {
+it("remembers every version of a removed dataset, and files that are added at once", {
+	tags: "slow",
+}, async () => {
 	const path = await csv(A);
 	await add("first", A, { path });
 	await datasets.remove({ name: "first" });
@@ -254,7 +260,9 @@ it("remembers every version of a removed dataset, and files that are added at on
 	expect(accountOf("left")).toBe(accountOf("right"));
 });
 
-it("refuses records that belong to two budgets until the operator chooses one", async () => {
+it("refuses records that belong to two budgets until the operator chooses one", {
+	tags: "slow",
+}, async () => {
 	await add("a", A);
 	await add("b", B);
 	const refusal = { code: "data.several_budgets", message: expect.stringContaining("--budget-of") };
@@ -271,7 +279,9 @@ it("refuses records that belong to two budgets until the operator chooses one", 
 	]);
 });
 
-it("lets the operator undo a false match once, with a reason, but not separate an exact copy", async () => {
+it("lets the operator undo a false match once, with a reason, but not separate an exact copy", {
+	tags: "slow",
+}, async () => {
 	await add("first", A);
 	const bad = { code: "data.bad_budget_choice" };
 	await expect(add("x", B, { budgetOf: "x" })).rejects.toMatchObject(bad);
@@ -295,7 +305,9 @@ it("lets the operator undo a false match once, with a reason, but not separate a
 	});
 });
 
-it("sketches datasets of earlier releases, and warns of those whose files are gone", async () => {
+it("sketches datasets of earlier releases, and warns of those whose files are gone", {
+	tags: "slow",
+}, async () => {
 	const [gone, edited] = [await csv(B), await csv(C)];
 	await add("kept", A);
 	await datasets.remove({ name: "kept" });
@@ -313,7 +325,9 @@ it("sketches datasets of earlier releases, and warns of those whose files are go
 	]);
 });
 
-it("sketches a file whose provisional schema of an earlier `althing train` was retired", async () => {
+it("sketches a file whose provisional schema of an earlier `althing train` was retired", {
+	tags: "slow",
+}, async () => {
 	const unmeasured = { kind: "number", bounds: [-3e38, 3e38] };
 	const description = {
 		name: "old",
@@ -329,7 +343,9 @@ it("sketches a file whose provisional schema of an earlier `althing train` was r
 	expect(accountOf("next")).toBe("old");
 });
 
-it("warns `althing train` of datasets that its file could not be compared with", async () => {
+it("warns `althing train` of datasets that its file could not be compared with", {
+	tags: "slow",
+}, async () => {
 	const gone = await csv(B);
 	await add("gone", B, { path: gone });
 	await forgetSketches();
@@ -345,7 +361,7 @@ it("warns `althing train` of datasets that its file could not be compared with",
 	]);
 });
 
-it("follows records across a backup, which holds row digests and no cells", async () => {
+it("follows records across a backup, which holds row digests and no cells", { tags: "slow" }, async () => {
 	const passphrase = "a long enough passphrase";
 	await createKeystore({ directory: join(folder, "node"), passphrase, storeKey: KEY });
 	const gone = await csv(B);
@@ -365,7 +381,9 @@ it("follows records across a backup, which holds row digests and no cells", asyn
 	]);
 });
 
-it("erases overlapping datasets and their sampled cells, and keeps their budget", async () => {
+it("erases overlapping datasets and their sampled cells, and keeps their budget", {
+	tags: "slow",
+}, async () => {
 	await add("first", A);
 	await add("second", A.slice(1));
 	await add("other", B);
@@ -378,7 +396,9 @@ it("erases overlapping datasets and their sampled cells, and keeps their budget"
 	expect(await withCells()).toEqual(["other", "rest"]);
 });
 
-it("erases other records of an account only when asked to, and exact copies always", async () => {
+it("erases other records of an account only when asked to, and exact copies always", {
+	tags: "slow",
+}, async () => {
 	await add("first", A);
 	await add("unrelated", B, { budgetOf: "first", reason: "one study" });
 	await add("half", [...A.slice(200), ...C]);
@@ -392,7 +412,9 @@ it("erases other records of an account only when asked to, and exact copies alwa
 	expect((await erase("first")).removed).toEqual(["copy", "first"]);
 });
 
-it("erases the cells of every version of a name, and of a file that was only reserved", async () => {
+it("erases the cells of every version of a name, and of a file that was only reserved", {
+	tags: "slow",
+}, async () => {
 	await add("first", A);
 	await add("second", A.slice(1));
 	await datasets.remove({ name: "second" });
@@ -411,7 +433,9 @@ it("erases the cells of every version of a name, and of a file that was only res
 	expect(await withCells()).not.toContain("refused");
 });
 
-it("erases while a source is being sketched, and stores none of its cells afterwards", async () => {
+it("erases while a source is being sketched, and stores none of its cells afterwards", {
+	tags: "slow",
+}, async () => {
 	await add("old", A);
 	await forgetSketches();
 	const survey = DataStreams.prototype.survey;
@@ -429,7 +453,9 @@ it("erases while a source is being sketched, and stores none of its cells afterw
 	expect(await withCells()).toEqual(["other"]);
 });
 
-it("tells a data scientist the shared account, but not whether the records are exactly the same", async () => {
+it("tells a data scientist the shared account, but not whether the records are exactly the same", {
+	tags: "slow",
+}, async () => {
 	await add("first", A);
 	await add("copy", A);
 	await add("shorter", A.slice(1));
@@ -460,7 +486,7 @@ function addHeld(
 	return datasets.add({ name, path: `trainer://${trainer}`, description, ...more }, context);
 }
 
-it("adds up the costs of a trainer's records that were rescaled", async () => {
+it("adds up the costs of a trainer's records that were rescaled", { tags: "slow" }, async () => {
 	await addHeld("first", "ward");
 	const one = await spend("first", "train");
 	await datasets.remove({ name: "first" });
@@ -475,7 +501,9 @@ it("adds up the costs of a trainer's records that were rescaled", async () => {
 	expect(accountOf("second")).toBe("first");
 });
 
-it("recognizes a trainer's records by their digests, and warns where it cannot", async () => {
+it("recognizes a trainer's records by their digests, and warns where it cannot", {
+	tags: "slow",
+}, async () => {
 	expect((await addHeld("first", "ward")).warnings).toBeUndefined();
 	await addHeld("shorter", "other", { from: 1 });
 	const unknown = await addHeld("scaled", "third", { scale: 1.0001 });
@@ -484,7 +512,9 @@ it("recognizes a trainer's records by their digests, and warns where it cannot",
 	expect(["shorter", "scaled", "declared"].map(accountOf)).toEqual(["first", "scaled", "first"]);
 });
 
-it("lets the operator join an account after the warning that records could not be compared", async () => {
+it("lets the operator join an account after the warning that records could not be compared", {
+	tags: "slow",
+}, async () => {
 	await addHeld("first", "ward");
 	await addHeld("scaled", "other", { scale: 1.0001 });
 	await datasets.remove({ name: "scaled" });

@@ -66,6 +66,7 @@ it.each(Object.entries(POPULATIONS))("does not join independent tables of kind %
 
 it.each(["spambase", "simulated-trial"])(
 	"does not join disjoint slices of %s, which repeats rows",
+	{ tags: "slow" },
 	async (name) => {
 		const random = seededRandomForTests(5);
 		const table = shippedTable(name, random);
@@ -135,7 +136,9 @@ describe("tables that are larger than their samples", () => {
 		});
 	});
 
-	it("are read once more if their columns differ and their samples are too small to meet", async () => {
+	it("are read once more if their columns differ and their samples are too small to meet", {
+		tags: "slow",
+	}, async () => {
 		const rows = 24;
 		const thinned = ({ columns, digests, counts, detail }: Sketch): Sketch => ({
 			columns,
@@ -149,7 +152,7 @@ describe("tables that are larger than their samples", () => {
 		expect(await compared(slice(table, 60_000))).toEqual({ overlaps: false, rereads: 1 });
 	});
 
-	it("are not joined by a small overlap", async () => {
+	it("are not joined by a small overlap", { tags: "slow" }, async () => {
 		expect((await compareTables([first, slice(table, 57_000)], random)).overlaps).toBe(false);
 	});
 });

@@ -114,7 +114,7 @@ describe.each([
 		return known;
 	};
 
-	it("pays for the sum that it is in when the round is certified", async () => {
+	it("pays for the sum that it is in when the round is certified", { tags: "slow" }, async () => {
 		const { peer, output } = round();
 		expect(output.content).toMatchObject({ outcome: "released", survivors: expect.arrayContaining([peer]) });
 		const { work, states, differences } = await chargedSite(round());

@@ -54,7 +54,10 @@ beforeAll(async () => {
 
 afterAll(() => all.close());
 
-it("tells both organizations the model, and the third one nothing", async () => {
+it("tells both organizations the model, and the third one nothing", {
+	tags: "slow",
+	timeout: 60_000,
+}, async () => {
 	const [submitter, other] = all.keys.map(({ peer }) => peer);
 	const answers = await all.answersTo(`
 name: illness
@@ -76,7 +79,7 @@ privacy: { mechanism: none }
 	for (const place of [0, 2]) expect(weights[place]?.weight).toBeGreaterThan(0.5);
 	expect(answers.slice(1)).toEqual([answers[0], undefined]);
 	expect(all.fatal).toEqual([]);
-}, 60_000);
+});
 
 it("fails where it is not said who computes", async () => {
 	await expect(
@@ -98,7 +101,9 @@ data: { set: stays, description: ${JSON.stringify(staysOf(0).description)} }
 program: { name: mean, column: days, bounds: [0, 100], minimumRecords: 1 }
 `;
 
-it("adds up under a key that none has, with noise that is charged, and tells whom the job names", async () => {
+it("adds up under a key that none has, with noise that is charged, and tells whom the job names", {
+	tags: "slow",
+}, async () => {
 	const [, second] = all.keys.map(({ peer }) => peer);
 	const answers = await all.answersTo(
 		`${SUM}privacy: { mechanism: distributed_gaussian, epsilon: 8, delta: 1.0e-6 }\nresults: { to: [${second}] }\n`,

@@ -69,13 +69,17 @@ beforeAll(async () => {
 
 afterAll(() => all.close());
 
-it("adds up records of three organizations, exactly where nothing is promised", async () => {
+it("adds up records of three organizations, exactly where nothing is promised", {
+	tags: "slow",
+}, async () => {
 	const answers = await all.answersTo(`${FILE}privacy: { mechanism: none }\n`);
 	for (const answer of answers) expect(answer).toEqual({ sum: expect.closeTo(114, 2), clampedTo });
 	expect(all.fatal).toEqual([]);
 });
 
-it("takes the quickest protocol where the file leaves the choice, and signs its name", async () => {
+it("takes the quickest protocol where the file leaves the choice, and signs its name", {
+	tags: "slow",
+}, async () => {
 	const [{ jobs }] = all.nodes as [(typeof all.nodes)[number]];
 	const compared = { measure: "sum", column: "days", bounds: [0, 100] };
 	const spec = {
@@ -98,7 +102,7 @@ it("takes the quickest protocol where the file leaves the choice, and signs its 
 	expect(plan.protocols.map(({ protocol }) => protocol)).toContain(shown.spec.protocol);
 });
 
-it("charges and adds noise for a promise", async () => {
+it("charges and adds noise for a promise", { tags: "slow" }, async () => {
 	const answers = (await all.answersTo(
 		`${FILE}privacy: { mechanism: distributed_gaussian, epsilon: 1, delta: 1.0e-6 }\n`,
 	)) as { sum: { value: number; standardError: number } }[];
@@ -119,7 +123,9 @@ it("charges and adds noise for a promise", async () => {
 	expect(all.fatal).toEqual([]);
 });
 
-it("lets a third organization compute with two that have records, and tells only whom the job names", async () => {
+it("lets a third organization compute with two that have records, and tells only whom the job names", {
+	tags: "slow",
+}, async () => {
 	const [first, second] = all.keys.map(({ peer }) => peer);
 	const file = FILE.replace("set: stays", `set: scans\n  from: [${first}, ${second}]`);
 	const promise = "privacy: { mechanism: distributed_gaussian, epsilon: 8, delta: 1.0e-6 }";
@@ -145,7 +151,7 @@ privacy: { mechanism: none }
 `);
 }
 
-it("correlates columns that two organizations have of the same patients", async () => {
+it("correlates columns that two organizations have of the same patients", { tags: "slow" }, async () => {
 	const answers = await joinedCorrelation(35);
 	const common = Array.from({ length: 35 }, (_, i) => i + 5);
 	const [x, y] = [0, 1].map((place) => common.map((patient) => Math.sin(patient + place))) as [
@@ -164,14 +170,16 @@ it("correlates columns that two organizations have of the same patients", async 
 	expect(all.fatal).toEqual([]);
 });
 
-it("warns the organizations with columns if a job takes only some of their common patients", async () => {
+it("warns the organizations with columns if a job takes only some of their common patients", {
+	tags: "slow",
+}, async () => {
 	const warnings = [{ code: "job.records_sampled", message: expect.stringContaining("34 of the 35") }];
 	const answers = await joinedCorrelation(34);
 	expect(answers).toMatchObject([{ warnings }, { warnings }, {}]);
 	expect(answers[2]).not.toHaveProperty("warnings");
 });
 
-it("tells which of three organizations has most, by a garbled circuit", async () => {
+it("tells which of three organizations has most, by a garbled circuit", { tags: "slow" }, async () => {
 	const answers = await all.answersTo(`${GARBLED}privacy: { mechanism: none }\n`);
 	expect(answers).toEqual(
 		all.keys.map(() => ({ largest: [all.keys[2]?.peer], clampedTo: { days: clampedTo } })),
@@ -179,7 +187,9 @@ it("tells which of three organizations has most, by a garbled circuit", async ()
 	expect(all.fatal).toEqual([]);
 });
 
-it("lets two organizations compute without a third one, on shares and by a garbled circuit", async () => {
+it("lets two organizations compute without a third one, on shares and by a garbled circuit", {
+	tags: "slow",
+}, async () => {
 	const { data } = parseAnyJob(`${FILE}privacy: { mechanism: none }\n`, "job.yaml");
 	const sets = [0, 1].map((place) => {
 		const features = Float32Array.of(7, 30 * place, 9);
@@ -202,38 +212,44 @@ it("lets two organizations compute without a third one, on shares and by a garbl
 it.each([
 	["before", FILE, 17],
 	["after", GARBLED, 4],
-])("names an organization that keeps restarting %s inputs are shared", async (when, file, restarts) => {
-	const [honest, cheater] = [all.nodes[0]!, all.nodes[2]!];
-	const [honestPeer, cheaterPeer] = [all.keys[0]!.peer, all.keys[2]!.peer];
-	const send = honest.network.send.bind(honest.network);
-	let plan: Uint8Array = new Uint8Array();
-	// The cheater answers the first turn of each attempt with a new nonce.
-	const spy = vi.spyOn(honest.network, "send").mockImplementation(async (to, channel, packet, options) => {
-		const message =
-			channel.startsWith("mpc/") && to === cheaterPeer ? decodeMpcMessage(packet.body) : undefined;
-		if (message?.kind === "ready") plan = message.plan;
-		if (message?.kind !== "turn") return send(to, channel, packet, options);
-		const body = encodeMpcMessage({ kind: "ready", stage: 0, plan, nonce: randomBytes(16), asks: false });
-		return cheater.network.send(honestPeer, channel, { body });
-	});
-	const { id } = await all.submit(`${file}privacy: { mechanism: none }\n`);
-	await vi.waitUntil(async () => (await honest.jobs.show({ job: id })).state === "failed", {
-		timeout: 30_000,
-	});
-	spy.mockRestore();
-	const { reason } = await honest.jobs.show({ job: id });
-	expect(reason).toContain(`${cheaterPeer} restarted one stage of the computation ${restarts} times`);
-	const entries = await Array.fromAsync(
-		honest.store.audit.entries({ types: ["job.restarted", "job.ended"], job: id }),
-	);
-	const restart = { participant: { peer: cheaterPeer }, round: 0, afterInputs: when === "after" };
-	expect(entries.map(({ facts }) => facts)).toMatchObject([
-		...new Array(restarts).fill(restart),
-		{ state: "failed", code: "mpc.too_many_restarts" },
-	]);
-});
+])(
+	"names an organization that keeps restarting %s inputs are shared",
+	{ tags: "slow" },
+	async (when, file, restarts) => {
+		const [honest, cheater] = [all.nodes[0]!, all.nodes[2]!];
+		const [honestPeer, cheaterPeer] = [all.keys[0]!.peer, all.keys[2]!.peer];
+		const send = honest.network.send.bind(honest.network);
+		let plan: Uint8Array = new Uint8Array();
+		// The cheater answers the first turn of each attempt with a new nonce.
+		const spy = vi.spyOn(honest.network, "send").mockImplementation(async (to, channel, packet, options) => {
+			const message =
+				channel.startsWith("mpc/") && to === cheaterPeer ? decodeMpcMessage(packet.body) : undefined;
+			if (message?.kind === "ready") plan = message.plan;
+			if (message?.kind !== "turn") return send(to, channel, packet, options);
+			const body = encodeMpcMessage({ kind: "ready", stage: 0, plan, nonce: randomBytes(16), asks: false });
+			return cheater.network.send(honestPeer, channel, { body });
+		});
+		const { id } = await all.submit(`${file}privacy: { mechanism: none }\n`);
+		await vi.waitUntil(async () => (await honest.jobs.show({ job: id })).state === "failed", {
+			timeout: 30_000,
+		});
+		spy.mockRestore();
+		const { reason } = await honest.jobs.show({ job: id });
+		expect(reason).toContain(`${cheaterPeer} restarted one stage of the computation ${restarts} times`);
+		const entries = await Array.fromAsync(
+			honest.store.audit.entries({ types: ["job.restarted", "job.ended"], job: id }),
+		);
+		const restart = { participant: { peer: cheaterPeer }, round: 0, afterInputs: when === "after" };
+		expect(entries.map(({ facts }) => facts)).toMatchObject([
+			...new Array(restarts).fill(restart),
+			{ state: "failed", code: "mpc.too_many_restarts" },
+		]);
+	},
+);
 
-it("stays in the latest attempt when the shares for an earlier one are read more slowly", async () => {
+it("stays in the latest attempt when the shares for an earlier one are read more slowly", {
+	tags: "slow",
+}, async () => {
 	const spec = parseAnyJob(`${FILE}privacy: { mechanism: none }\n`, "job.yaml") as never;
 	const setting = { spec, parties: 3, participants: 3, party: 0, threshold: 1 };
 	const work = new MpcWork({ tasks: () => undefined } as never);

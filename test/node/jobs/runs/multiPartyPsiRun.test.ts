@@ -57,13 +57,15 @@ it("lists at each of three organizations what all have, in one order, and nothin
 	expect(nodes.fatal).toEqual([]);
 });
 
-it("tells only whom the job names", async () => {
+it("tells only whom the job names", { tags: "slow" }, async () => {
 	const answers = await nodes.answersTo(`${file}results: { to: [${peers[1]}] }\n`);
 	expect(answers).toEqual([undefined, expect.objectContaining({ matches: 2 }), undefined, undefined]);
 	expect(nodes.fatal).toEqual([]);
 });
 
-it("tells each which of its own records two of three have, whoever the other one is", async () => {
+it("tells each which of its own records two of three have, whoever the other one is", {
+	tags: "slow",
+}, async () => {
 	const answers = (await nodes.answersTo(`${file}results: { atLeast: 2 }\n`)) as (
 		| { file: string }
 		| undefined

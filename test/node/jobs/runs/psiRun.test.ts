@@ -61,6 +61,7 @@ const answersTo = (file: string) => nodes.answersTo(file) as Promise<(Answer | u
 
 it.each(["x25519", "oblivious_transfer"])(
 	"lists the common records at both organizations, in one order, and nowhere else: %s",
+	{ tags: "slow" },
 	async (protocol) => {
 		const answers = await answersTo(`${between}protocol: ${protocol}\n`);
 		expect(answers).toMatchObject([
@@ -112,7 +113,7 @@ it("asks about a list that is sent once, however often it is asked", async () =>
 		expect(() => parseAnyJob(wrong, "job.yaml")).toThrow(/publishedBy/);
 });
 
-it("tells one organization alone where the job says so", async () => {
+it("tells one organization alone where the job says so", { tags: "slow" }, async () => {
 	const answers = await answersTo(`${between}results: { to: [${second}] }\nprotocol: oblivious_transfer\n`);
 	expect(answers).toEqual([undefined, expect.objectContaining({ matches: 3 }), undefined]);
 	expect(nodes.fatal).toEqual([]);
@@ -137,7 +138,7 @@ it.each([
 	},
 );
 
-it("tells a number with noise, which each organization pays for", async () => {
+it("tells a number with noise, which each organization pays for", { tags: "slow" }, async () => {
 	const file = between.replace("mechanism: none", "mechanism: site_gaussian, epsilon: 8, delta: 1.0e-6");
 	const answers = await answersTo(`${file}results: { kind: count }\n`);
 	expect(answers[2]).toBeUndefined();
@@ -158,7 +159,9 @@ it("tells a number with noise, which each organization pays for", async () => {
 	expect(nodes.fatal).toEqual([]);
 });
 
-it("tells the sum of one organization's column over the common records, with noise or without", async () => {
+it("tells the sum of one organization's column over the common records, with noise or without", {
+	tags: "slow",
+}, async () => {
 	const value = `{ of: ${first}, column: column-0, largest: 10, steps: 10 }`;
 	const file = `${between}results: { kind: sum, value: ${value} }\n`;
 	// The larger value of the two records with one key.

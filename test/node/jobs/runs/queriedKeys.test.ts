@@ -48,6 +48,7 @@ const CASES = PROTOCOLS.flatMap((protocol) => ([0, 1] as const).map((place) => [
 
 it.each(CASES)(
 	"halts %s at the quota until a person agrees, with the registry at place %i",
+	{ tags: "slow" },
 	async (protocol, place) => {
 		const { nodes, registry, asker, file, waiting, ended } = await federation(place, {
 			keysQueriedPerYear: 199,
@@ -84,6 +85,7 @@ it("refuses at its own node a job whose bound is below its padded list", async (
 
 it.each(CASES)(
 	"enforces the job's bound in %s at the answering side, at place %i",
+	{ tags: "slow" },
 	async (protocol, place) => {
 		const { nodes, registry, asker, file, ended } = await federation(place, {});
 		// These nodes accept a job by the exact size, so the asker sends its 200 keys as a dishonest one would.
@@ -105,6 +107,7 @@ it("waits for an approval at the submitter's own node where exact disclosures re
 
 it.each([0, 1])(
 	"halts the alignment of a joined job at the quota, with the registry at place %i",
+	{ tags: "slow" },
 	async (place) => {
 		const sets = [0, 1].map((one) => ({ numbers: one === place ? numbers(37, "x") : numbers(195, "y") }));
 		const policies = [0, 1].map((one) => (one === place ? { keysQueriedPerYear: 199 } : {}));
@@ -126,7 +129,9 @@ privacy: { mechanism: none }
 	},
 );
 
-it("keeps the number of keys in the reason for a halt while the other organization is away", async () => {
+it("keeps the number of keys in the reason for a halt while the other organization is away", {
+	tags: "slow",
+}, async () => {
 	const { nodes, registry, asker, file, waiting } = await federation(1, { keysQueriedPerYear: 199 });
 	const silence = file("shares_of_zero").replace(
 		"privacy:",
@@ -145,6 +150,7 @@ it("keeps the number of keys in the reason for a halt while the other organizati
 
 it.each(["refuse", "require_approval"] as const)(
 	"does not resume a job that the policy accepted before its rule became %s",
+	{ tags: "slow" },
 	async (rule) => {
 		const { nodes, registry, asker, file, waiting, ended } = await federation(1, { keysQueriedPerYear: 199 });
 		const { id: job } = await nodes.submit(file("x25519"));

@@ -128,7 +128,10 @@ async function ended(privacy = "mechanism: none"): Promise<Awaited<ReturnType<Jo
 	);
 }
 
-it("trains with an attacker among four, to the same model everywhere", async () => {
+it("trains with an attacker among four, to the same model everywhere", {
+	tags: "slow",
+	timeout: 100_000,
+}, async () => {
 	const details = await ended();
 	expect(fatal).toEqual([]);
 	for (const { state, history } of details) {
@@ -146,9 +149,12 @@ it("trains with an attacker among four, to the same model everywhere", async () 
 	expect(models[0]).toHaveLength(2);
 	expect(models[1]).toEqual(models[0]);
 	expect(models[3]).toEqual(models[0]);
-}, 100_000);
+});
 
-it("pays for updates that are private before they are shared, once a round", async () => {
+it("pays for updates that are private before they are shared, once a round", {
+	tags: "slow",
+	timeout: 100_000,
+}, async () => {
 	const details = await ended("mechanism: site_gaussian, epsilon: 8, delta: 1.0e-6, samplingRate: 0.05");
 	for (const { state } of details) expect(state).toBe("completed");
 	for (const { store, budgets } of nodes) {
@@ -159,9 +165,12 @@ it("pays for updates that are private before they are shared, once a round", asy
 		const key = { peer: keys[0]!.peer, sign: () => new Uint8Array() };
 		expect((await new LocalBudgetService({ budgets, store, key }).audit()).differences).toEqual([]);
 	}
-}, 100_000);
+});
 
-it("goes on without a site that shares what is no vote, and says whose doing it is", async () => {
+it("goes on without a site that shares what is no vote, and says whose doing it is", {
+	tags: "slow",
+	timeout: 100_000,
+}, async () => {
 	isCheating = true;
 	const [cheater, ...others] = await ended();
 	expect(fatal).toEqual([]);
@@ -178,4 +187,4 @@ it("goes on without a site that shares what is no vote, and says whose doing it 
 		}
 		expect(history.at(-1)?.accuracy).toBeGreaterThan(0.4);
 	}
-}, 100_000);
+});

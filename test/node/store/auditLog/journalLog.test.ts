@@ -139,7 +139,7 @@ describe("the audit log on the journal", () => {
 		await expect(opened).rejects.toThrow(/lacks entry 4 /);
 	});
 
-	it("reads old entries neither to start nor to find new ones", async () => {
+	it("reads old entries neither to start nor to find new ones", { tags: "slow" }, async () => {
 		await fill(4500);
 		// Enough records for a summary.
 		await Promise.all(Array.from({ length: 4096 }, () => store.journal.append("vote", new Uint8Array(1))));

@@ -59,7 +59,9 @@ function outcomes({ peers, simulation }: HierarchySimulation): string[][] {
 	);
 }
 
-test("all members decide on the conviction, and an opening after that changes nothing", () => {
+test("all members decide on the conviction, and an opening after that changes nothing", {
+	tags: "slow",
+}, () => {
 	const { hierarchy, cheater, openToOne } = spoiledRound();
 	const { peers } = hierarchy;
 	hierarchy.run(peers, 40_000);
@@ -103,6 +105,7 @@ test.each([
 	["its cohort in another round", { cohort: 0, signers: 5, round: ROUND.round - 1 }, false],
 ])(
 	"only a quorum of its cohort convicts a member: attested by %s",
+	{ tags: "slow" },
 	(_, { cohort, signers, round }, convicts) => {
 		// No dealer cheats.
 		dealing.count = 1;

@@ -21,7 +21,7 @@ function outside(hierarchy: HierarchySimulation, out: number): PeerId[] {
 }
 
 describe("a tree of three cohorts", () => {
-	test("gives everybody the sum of all", () => {
+	test("gives everybody the sum of all", { tags: "slow" }, () => {
 		const hierarchy = new HierarchySimulation();
 		hierarchy.run(hierarchy.peers);
 		expectSum(hierarchy, hierarchy.peers);
@@ -91,7 +91,7 @@ describe("when the combiner", () => {
 		["is dead before it has a sum", "cohortSum"],
 		["dies having shown its root to one cohort", "path"],
 		["dies having shown the checked root to one cohort", "attested"],
-	] as const)("%s, the next in line ends the round", (_, kind) => {
+	] as const)("%s, the next in line ends the round", { tags: "slow" }, (_, kind) => {
 		const hierarchy = new HierarchySimulation();
 		const { combiner } = hierarchy;
 		const crash = () => hierarchy.simulation.at(hierarchy.simulation.nowMs, () => hierarchy.crash(combiner));
@@ -118,6 +118,7 @@ describe("when the combiner", () => {
 describe("a member that restarts", () => {
 	test.each([["cohortVote"], ["rootVote"]] as const)(
 		"after its %s contradicts nothing, and gets the root",
+		{ tags: "slow" },
 		(kind) => {
 			const hierarchy = new HierarchySimulation();
 			const member = hierarchy.members(2)[3] as PeerId;
@@ -133,7 +134,7 @@ describe("a member that restarts", () => {
 	test.each([
 		["speaks for its cohort", 2],
 		["combines", 0],
-	] as const)("and %s keeps nobody from the root", (_, index) => {
+	] as const)("and %s keeps nobody from the root", { tags: "slow" }, (_, index) => {
 		const hierarchy = new HierarchySimulation();
 		const peer = hierarchy.speaker(index);
 		hierarchy.onSent("rootVote", hierarchy.members(2)[3] as PeerId, () => {
@@ -202,7 +203,7 @@ describe("a malicious combiner", () => {
 		["names other survivors of a cohort", /names other survivors/],
 		["leaves half of the cohorts out", /leaves out half/],
 		["counts a member too many", /not the sums below|survivor set is invalid/],
-	])("that %s is refused", (what, text) => {
+	])("that %s is refused", { tags: "slow" }, (what, text) => {
 		const hierarchy = new HierarchySimulation({ members: 32 });
 		const { combiner } = hierarchy;
 		const victim = hierarchy.speaker(2);
@@ -223,7 +224,9 @@ describe("a malicious combiner", () => {
 		expect(blamed()[0]?.message).toMatch(text);
 	});
 
-	test("that never hears of half of the cohorts has no root decided; the next one does", () => {
+	test("that never hears of half of the cohorts has no root decided; the next one does", {
+		tags: "slow",
+	}, () => {
 		const hierarchy = new HierarchySimulation({ members: 32 });
 		const { combiner } = hierarchy;
 		const hidden = [...hierarchy.members(2), ...hierarchy.members(3)];

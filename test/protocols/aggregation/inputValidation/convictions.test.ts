@@ -124,28 +124,32 @@ describe("rows that make an input within the bound look too long", () => {
 		],
 	];
 
-	test.each(modes)("leave it out and convict nobody, with %s", (_, members, rules, stretch) => {
-		const cohort = screened(rules, { members });
-		// The first coordinator is lost after the inputs, so the second session masks an input that is masked already.
-		corrupt(cohort, 0, "screen", () => {
-			cohort.simulation.at(cohort.simulation.nowMs, () => {
-				if (cohort.sums.get(cohort.peer(0)) !== first) return;
-				cohort.crash(0);
-				cohort.restart(0);
+	test.each(modes)(
+		"leave it out and convict nobody, with %s",
+		{ tags: "slow" },
+		(_, members, rules, stretch) => {
+			const cohort = screened(rules, { members });
+			// The first coordinator is lost after the inputs, so the second session masks an input that is masked already.
+			corrupt(cohort, 0, "screen", () => {
+				cohort.simulation.at(cohort.simulation.nowMs, () => {
+					if (cohort.sums.get(cohort.peer(0)) !== first) return;
+					cohort.crash(0);
+					cohort.restart(0);
+				});
+				return null;
 			});
-			return null;
-		});
-		const first = cohort.sums.get(cohort.peer(0));
-		const victim = cohort.sums.get(cohort.peer(3))!;
-		const completed = victim.completed.bind(victim);
-		victim.completed = (id, result, nowMs) =>
-			completed(id, result instanceof Error ? result : stretch(result), nowMs);
-		cohort.runUntilEnded();
-		const { survivors, screening, iteration } = cohort.check();
-		expect(iteration).toBe(1);
-		expect(survivors).not.toContain(cohort.peer(3));
-		expect(screening).toMatchObject({ sound: true, offenders: [] });
-	});
+			const first = cohort.sums.get(cohort.peer(0));
+			const victim = cohort.sums.get(cohort.peer(3))!;
+			const completed = victim.completed.bind(victim);
+			victim.completed = (id, result, nowMs) =>
+				completed(id, result instanceof Error ? result : stretch(result), nowMs);
+			cohort.runUntilEnded();
+			const { survivors, screening, iteration } = cohort.check();
+			expect(iteration).toBe(1);
+			expect(survivors).not.toContain(cohort.peer(3));
+			expect(screening).toMatchObject({ sound: true, offenders: [] });
+		},
+	);
 });
 
 describe("the rows", () => {

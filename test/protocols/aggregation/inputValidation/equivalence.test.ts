@@ -71,12 +71,12 @@ const everybody = Array.from({ length: SITES }, (_, index) => index);
 const theHonest = everybody.slice(ATTACKERS);
 
 describe("the norm bound of the protocol is that of the clear", () => {
-	test("under attacks that keep to it, which are in the sum", () => {
+	test("under attacks that keep to it, which are in the sum", { tags: "slow" }, () => {
 		for (const attack of ["sign_flip", "alie"] as const)
 			expect(attacked(attack)).toEqual({ survivors: [everybody, everybody], excluded: [] });
 	});
 
-	test("under garbage, whose senders are out of this sum and of all later ones", () => {
+	test("under garbage, whose senders are out of this sum and of all later ones", { tags: "slow" }, () => {
 		expect(attacked("garbage")).toEqual({ survivors: [theHonest, theHonest], excluded: [0, 1] });
 	});
 });

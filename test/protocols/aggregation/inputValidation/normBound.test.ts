@@ -139,7 +139,7 @@ function expectSum(cohort: CohortSimulation, survivors: readonly number[]): void
 }
 
 describe("a screening", () => {
-	test("lets honest inputs pass, and tells their norms", () => {
+	test("lets honest inputs pass, and tells their norms", { tags: "slow" }, () => {
 		const cohort = screenedCohort();
 		cohort.runUntilEnded();
 		expectSum(cohort, [0, 1, 2, 3, 4, 5]);
@@ -151,7 +151,7 @@ describe("a screening", () => {
 		expect(cohort.simulation.faults(cohort.peer(0))).toEqual([]);
 	});
 
-	test("tells a class of their lengths, unless noise covers the sum alone", () => {
+	test("tells a class of their lengths, unless noise covers the sum alone", { tags: "slow" }, () => {
 		for (const hidesLengths of [false, true]) {
 			const classes = new Set<number | undefined>();
 			const cohort = screenedCohort({ norms: { 1: 0.1 * NORM_BOUND }, rules: { hidesLengths } });
@@ -166,7 +166,9 @@ describe("a screening", () => {
 		}
 	});
 
-	test("leaves out an oversized input, whose author every node names with its own signed statement", () => {
+	test("leaves out an oversized input, whose author every node names with its own signed statement", {
+		tags: "slow",
+	}, () => {
 		const cohort = screenedCohort({ norms: { 4: 20 * NORM_BOUND } });
 		cohort.runUntilEnded([0, 1, 2, 3, 5]);
 		expectSum(cohort, [0, 1, 2, 3, 5]);
@@ -183,7 +185,7 @@ describe("a screening", () => {
 		expect(cohort.released(0)?.screening).toBeUndefined();
 	});
 
-	test("does not let a sum be used that is longer than its inputs may be together", () => {
+	test("does not let a sum be used that is longer than its inputs may be together", { tags: "slow" }, () => {
 		// A quarter too long each, which is found out with 10^-7 only, and all in one direction.
 		const same = inputOf(0, 1.25 * NORM_BOUND);
 		const cohort = screenedCohort({ inputs: Object.fromEntries([0, 1, 2, 3, 4, 5].map((i) => [i, same])) });
@@ -195,7 +197,7 @@ describe("a screening", () => {
 		}
 	});
 
-	test("goes on without those that drop out before they state anything", () => {
+	test("goes on without those that drop out before they state anything", { tags: "slow" }, () => {
 		const cohort = screenedCohort();
 		corrupt(cohort, 2, "statement", () => null);
 		cohort.runUntilEnded([0, 1, 3, 4, 5]);
@@ -211,7 +213,7 @@ function garbage(index: number): Uint32Array {
 }
 
 describe("a member that sends garbage instead of its masked input", () => {
-	test("convicts itself by stating its true projections", () => {
+	test("convicts itself by stating its true projections", { tags: "slow" }, () => {
 		const cohort = screenedCohort({ inputs: { 3: garbage(3) } });
 		cohort.runUntilEnded([0, 1, 2, 4, 5]);
 		expectSum(cohort, [0, 1, 2, 4, 5]);
@@ -229,7 +231,7 @@ describe("a member that sends garbage instead of its masked input", () => {
 		expectSum(cohort, [0, 1, 2, 4, 5]);
 	});
 
-	test("is found out when it hides behind false projections of its input", () => {
+	test("is found out when it hides behind false projections of its input", { tags: "slow" }, () => {
 		const cohort = screenedCohort({ norms: { 3: 100 * NORM_BOUND } });
 		restate(cohort, 3, () => ({ input: packRing(new Uint32Array(16), MODULUS_BITS) }));
 		cohort.runUntilEnded([0, 1, 2, 4, 5]);
@@ -242,7 +244,9 @@ describe("a member that sends garbage instead of its masked input", () => {
 });
 
 describe("a member that lies about its masks", () => {
-	test("with a mate is contradicted by it, and named by the opened seed; the mate is not", () => {
+	test("with a mate is contradicted by it, and named by the opened seed; the mate is not", {
+		tags: "slow",
+	}, () => {
 		const cohort = screenedCohort();
 		restate(cohort, 5, ({ mates }) => ({
 			mates: mates.map((mask, i) => (i === 1 ? shifted(mask) : mask)),
@@ -252,7 +256,9 @@ describe("a member that lies about its masks", () => {
 		for (const index of [0, 1]) expect(named(cohort, index)).toEqual(["5 wrong_mask"]);
 	});
 
-	test("of its own is found out when the decision opens it: the sum is not used, and it is named", () => {
+	test("of its own is found out when the decision opens it: the sum is not used, and it is named", {
+		tags: "slow",
+	}, () => {
 		const cohort = screenedCohort({ lies: { 5: (_, [self]) => flip(self!) } });
 		cohort.runUntilEnded();
 		for (const index of [0, 1, 2, 3, 4]) {
@@ -284,7 +290,7 @@ describe("inputs that are too large to be kept", () => {
 		return { cohort, again };
 	}
 
-	test("are added up as they come, and sent once where all may stay", () => {
+	test("are added up as they come, and sent once where all may stay", { tags: "slow" }, () => {
 		const { cohort, again } = largeCohort();
 		cohort.runUntilEnded();
 		expectSum(cohort, [0, 1, 2, 3, 4, 5]);
@@ -300,14 +306,16 @@ describe("inputs that are too large to be kept", () => {
 		expect(again.toSorted()).toEqual([1, 2, 3, 5]);
 	});
 
-	test("tell who hides behind false projections of its own", () => {
+	test("tell who hides behind false projections of its own", { tags: "slow" }, () => {
 		const { cohort } = largeCohort({ norms: { 3: 100 * NORM_BOUND } });
 		restate(cohort, 3, () => ({ input: packRing(new Uint32Array(16), MODULUS_BITS) }));
 		cohort.runUntilEnded([0, 1, 2, 4, 5]);
 		expectSum(cohort, [0, 1, 2, 4, 5]);
 	});
 
-	test("lose who states nothing, and who does not send its own again, without waiting for them for ever", () => {
+	test("lose who states nothing, and who does not send its own again, without waiting for them for ever", {
+		tags: "slow",
+	}, () => {
 		// What is there already is not waited for as long as what has to be trained.
 		const { cohort } = largeCohort({ contributionTimeoutMs: 3_600_000 });
 		corrupt(cohort, 2, "statement", () => null);
@@ -321,7 +329,9 @@ describe("inputs that are too large to be kept", () => {
 });
 
 describe("a malicious coordinator", () => {
-	test("that lets its own false statement pass is named by everybody, by the sum it proposed", () => {
+	test("that lets its own false statement pass is named by everybody, by the sum it proposed", {
+		tags: "slow",
+	}, () => {
 		const cohort = screenedCohort({ norms: { 0: 50 * NORM_BOUND }, lies: { 0: shortInput } });
 		lieAsCoordinator(cohort);
 		cohort.runUntilEnded();
@@ -331,7 +341,7 @@ describe("a malicious coordinator", () => {
 		}
 	});
 
-	test("that asks for statements about two sets of inputs gets one of them", () => {
+	test("that asks for statements about two sets of inputs gets one of them", { tags: "slow" }, () => {
 		const cohort = screenedCohort();
 		const commitments = new Map<string, Set<string>>();
 		cohort.simulation.intercept(({ message }) => {
@@ -381,7 +391,9 @@ function lieAsCoordinator(cohort: CohortSimulation): void {
 	};
 }
 
-test("whatever one member states falsely, nobody else is named, and a sum that is used is exact", () => {
+test("whatever one member states falsely, nobody else is named, and a sum that is used is exact", {
+	tags: "slow",
+}, () => {
 	const random = seededRandomForTests(31);
 	const pick = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T;
 	for (let run = 0; run < 8; run++) {

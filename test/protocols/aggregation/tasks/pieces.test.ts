@@ -41,7 +41,7 @@ describe.each([16, 29])("a vector of several pieces mod 2^%i", (modulusBits) => 
 	const ring = { length: LENGTH, modulusBits };
 	const values = vector(modulusBits, 2_654_435_761);
 
-	it("is masked, added up, hashed and unmasked as a whole one", async () => {
+	it("is masked, added up, hashed and unmasked as a whole one", { tags: "slow" }, async () => {
 		const { run, pieces } = elsewhere();
 		const masked = await run({ kind: "mask", values, add: [KEY], subtract: [OTHER], ...ring });
 		if (masked.kind !== "mask") throw new Error(masked.kind);

@@ -89,7 +89,7 @@ describe("one round of private training, many times", () => {
 	const CLAIM = { epsilon: 1.2, delta: 0.05, samples: 6000 };
 	const sumOf = (records: number) => SENSITIVITY * poissonSample(records, 0.5).length;
 
-	it("passes when every round is noised", () => {
+	it("passes when every round is noised", { tags: "slow" }, () => {
 		const audit = auditMechanism({
 			...CLAIM,
 			onD: () => sumOf(1) + noise(),
@@ -98,7 +98,7 @@ describe("one round of private training, many times", () => {
 		expect(audit.violated).toBe(false);
 	});
 
-	it("is caught when empty batches are released without noise", () => {
+	it("is caught when empty batches are released without noise", { tags: "slow" }, () => {
 		const broken = (records: number) => {
 			const sum = sumOf(records);
 			return sum === 0 ? 0 : sum + noise();

@@ -63,7 +63,7 @@ const mechanisms: [string, Audited][] = [
 ];
 
 describe("mechanisms at the epsilon they state", () => {
-	it.each(mechanisms)("%s", (_, { event, onD, onDPrime }) => {
+	it.each(mechanisms)("%s", { tags: "slow" }, (_, { event, onD, onDPrime }) => {
 		const epsilon = epsilonBounds(event, DELTA).upper;
 		const audit = auditMechanism({ onD, onDPrime, samples: RUNS, epsilon, delta: DELTA });
 		expect(audit.violated).toBe(false);

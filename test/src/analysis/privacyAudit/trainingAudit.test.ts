@@ -135,6 +135,7 @@ describe("gradient canaries in one run", () => {
 		["under secret sampling", SAMPLED, 24],
 	])(
 		"bound the correct mechanism's epsilon below its claim, and not by zero, %s",
+		{ tags: "slow" },
 		async (_, privacy, rounds) => {
 			const result = await audit(jobOf(privacy, rounds));
 			expect(result.violated).toBe(false);
@@ -167,7 +168,7 @@ describe("rounds that nobody charged", () => {
 });
 
 describe("example canaries, clipped by the trainer itself", () => {
-	it("pass the correct clipping", async () => {
+	it("pass the correct clipping", { tags: "slow" }, async () => {
 		const result = await audit(jobOf(WITHOUT_SAMPLING, 2), {}, spikes);
 		expect(result.violated).toBe(false);
 		expect(result.independent.gaussianEpsilonLower).toBeGreaterThan(1);
@@ -176,7 +177,7 @@ describe("example canaries, clipped by the trainer itself", () => {
 	it.each([
 		["doubled", 2],
 		["switched off", 1e6],
-	])("catch clipping that is %s", async (_, factor) => {
+	])("catch clipping that is %s", { tags: "slow" }, async (_, factor) => {
 		const result = await audit(
 			jobOf(WITHOUT_SAMPLING, 2),
 			{ trainer: (trainer) => clippingAt(trainer, factor) },
@@ -202,7 +203,9 @@ describe("mislabelled canaries, seen through the final model alone", () => {
 });
 
 describe("canaries under secure aggregation", () => {
-	it("see the same: a cohort's machines mask, sum and open; one member adds no noise", async () => {
+	it("see the same: a cohort's machines mask, sum and open; one member adds no noise", {
+		tags: "slow",
+	}, async () => {
 		const who = { participants: 5, corruption: 1, minimumSurvivors: 4 };
 		let rounds = 0;
 		const throughMachines: SumVectors = async (vectors, modulusBits) => {

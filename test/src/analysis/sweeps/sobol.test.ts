@@ -37,7 +37,7 @@ describe("Sobol indices", () => {
 			expect(Math.abs(estimate - exact)).toBeLessThan(0.04);
 	});
 
-	it("have intervals that cover the exact values", () => {
+	it("have intervals that cover the exact values", { tags: "slow" }, () => {
 		const shares = [...Array(10).keys()].flatMap((seed) => ishigami(256, 3, seed));
 		const covered = shares.filter(({ interval: [low, high], exact }) => low <= exact && exact <= high);
 		expect(covered.length / shares.length).toBeGreaterThan(0.9);

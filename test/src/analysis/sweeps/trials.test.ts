@@ -46,6 +46,7 @@ describe("a trial", () => {
 
 	it.each(Object.entries({ gradients: {}, "local steps": LOCAL_STEPS, trees: TREES }))(
 		"learns by %s, at the noise that was asked for",
+		{ tags: "slow" },
 		async (_, keys) => {
 			const { noiseMultiplier, measures } = await trial(jobWith(keys), { noiseMultiplier: 2 });
 			expect(noiseMultiplier).toBeCloseTo(2, 2);

@@ -59,12 +59,16 @@ async function drawnIn(make: () => Promise<unknown>): Promise<{ line: string; yP
 }
 
 describe("a report", () => {
-	it.each(REPORT_FORMATS)("as %s is made again from the recipe in it, on another day", async (format) => {
-		const file = await render(reportOf({ format, laws: ["gdpr"] }), readFonts);
-		vi.setSystemTime("2031-05-05");
-		const again = await render(reportOf(recipeIn(file)), readFonts).finally(() => vi.useRealTimers());
-		expect(Buffer.compare(file, again)).toBe(0);
-	});
+	it.each(REPORT_FORMATS)(
+		"as %s is made again from the recipe in it, on another day",
+		{ tags: "slow" },
+		async (format) => {
+			const file = await render(reportOf({ format, laws: ["gdpr"] }), readFonts);
+			vi.setSystemTime("2031-05-05");
+			const again = await render(reportOf(recipeIn(file)), readFonts).finally(() => vi.useRealTimers());
+			expect(Buffer.compare(file, again)).toBe(0);
+		},
+	);
 
 	it("keeps its recipe when an organization's name looks like one", async () => {
 		const log = logOf([added("heart")], "urn:althing:report:1:".padEnd(100, "A"));

@@ -60,7 +60,7 @@ describe("a shuffled epoch over records that do not fit", () => {
 		);
 	});
 
-	it("has all orders alike where the window holds all records", async () => {
+	it("has all orders alike where the window holds all records", { tags: "slow" }, async () => {
 		const words = seededWords(11);
 		const counts = new Map<string, number>();
 		const trials = 24_000;

@@ -85,7 +85,7 @@ function seededWords(seed: number): (target: Uint32Array) => void {
 }
 
 describe("poissonSample", () => {
-	it("takes each record with probability q and pairs independently", () => {
+	it("takes each record with probability q and pairs independently", { tags: "slow" }, () => {
 		// A fixed-size sampler has the right marginals too; only the size's variance and the pairs tell.
 		const q = 0.3;
 		const runs = 20_000;

@@ -78,23 +78,27 @@ test("the runtime computes on blocks of channels on x64", async () => {
 	expect(process.arch === "x64" ? [8, 16] : [undefined]).toContain(await channelBlock());
 });
 
-test.each(Object.entries(CASES))("the backends agree on every tensor's gradient: %s", async (_, layers) => {
-	const { model, parameters, batch } = setUp(layers);
-	// A blank image, in which every window is a tie.
-	batch.features.fill(0.5, 0, model.inputs);
-	const sumOn = async (backend: "onnx" | "tfjs") => {
-		const trainer = await createTrainer({ model, backend, threads: 2 });
-		const clipped = await trainer.clippedGradientSum(parameters, batch, CLIPPING);
-		const plain = await trainer.gradientSum(parameters, batch);
-		await trainer.dispose();
-		return [clipped, plain].flatMap(({ sum }) =>
-			parameterLayout(model).map(({ offset, length }) => sum.subarray(offset, offset + length)),
-		);
-	};
-	const expected = await sumOn("tfjs");
-	for (const [i, gradient] of (await sumOn("onnx")).entries())
-		expect(relativeDistance(gradient, expected[i]!)).toBeLessThan(1e-5);
-});
+test.each(Object.entries(CASES))(
+	"the backends agree on every tensor's gradient: %s",
+	{ tags: "slow" },
+	async (_, layers) => {
+		const { model, parameters, batch } = setUp(layers);
+		// A blank image, in which every window is a tie.
+		batch.features.fill(0.5, 0, model.inputs);
+		const sumOn = async (backend: "onnx" | "tfjs") => {
+			const trainer = await createTrainer({ model, backend, threads: 2 });
+			const clipped = await trainer.clippedGradientSum(parameters, batch, CLIPPING);
+			const plain = await trainer.gradientSum(parameters, batch);
+			await trainer.dispose();
+			return [clipped, plain].flatMap(({ sum }) =>
+				parameterLayout(model).map(({ offset, length }) => sum.subarray(offset, offset + length)),
+			);
+		};
+		const expected = await sumOn("tfjs");
+		for (const [i, gradient] of (await sumOn("onnx")).entries())
+			expect(relativeDistance(gradient, expected[i]!)).toBeLessThan(1e-5);
+	},
+);
 
 test.each(Object.entries(CASES))("a record that is not finite reaches no other: %s", async (_, layers) => {
 	const { model, parameters, batch } = setUp(layers);

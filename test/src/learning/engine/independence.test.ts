@@ -30,6 +30,7 @@ test.each(
 	),
 )(
 	"what an example of %s contributes on %s does not depend, bit for bit, on the others",
+	{ tags: "slow" },
 	async (_, name, model) => {
 		const backend = name === "onnx" ? createOnnxBackend(model) : await createTfjsBackend(model);
 		const parameters = randomParameters(parameterCount(model), 1, 0.4);

@@ -116,22 +116,26 @@ describe("intervals", () => {
 		};
 	}
 
-	it.each([0, 2, 3])("hold the population's figures with %i classes, exact and under noise", (classes) => {
-		const population = Object.entries(drawn(classes, 40_000, 0)).filter(([, one]) => one !== undefined);
-		expect(population.length).toBeGreaterThan(4);
-		for (const noise of [0, 5]) {
-			const samples = Array.from({ length: 200 }, () => drawn(classes, 500, noise));
-			for (const [name, truth] of population) {
-				const intervals = samples.map((sample) => sample[name]!.interval);
-				const held = intervals.filter(([low, high]) => low <= truth!.value && truth!.value <= high);
-				expect(held.length, `${name}, noise ${noise}`).toBeGreaterThanOrEqual(178);
-				// Not by being wide beyond use.
-				const width = overSeeds(intervals.map(([low, high]) => high - low)).mean;
-				const scatter = overSeeds(samples.map((sample) => sample[name]!.value)).standardDeviation;
-				expect(width / scatter, `${name}, noise ${noise}`).toBeLessThan(12);
+	it.each([0, 2, 3])(
+		"hold the population's figures with %i classes, exact and under noise",
+		{ tags: "slow" },
+		(classes) => {
+			const population = Object.entries(drawn(classes, 40_000, 0)).filter(([, one]) => one !== undefined);
+			expect(population.length).toBeGreaterThan(4);
+			for (const noise of [0, 5]) {
+				const samples = Array.from({ length: 200 }, () => drawn(classes, 500, noise));
+				for (const [name, truth] of population) {
+					const intervals = samples.map((sample) => sample[name]!.interval);
+					const held = intervals.filter(([low, high]) => low <= truth!.value && truth!.value <= high);
+					expect(held.length, `${name}, noise ${noise}`).toBeGreaterThanOrEqual(178);
+					// Not by being wide beyond use.
+					const width = overSeeds(intervals.map(([low, high]) => high - low)).mean;
+					const scatter = overSeeds(samples.map((sample) => sample[name]!.value)).standardDeviation;
+					expect(width / scatter, `${name}, noise ${noise}`).toBeLessThan(12);
+				}
 			}
-		}
-	});
+		},
+	);
 
 	it("show a gap only where chance and noise do not explain it", () => {
 		expect(gap([counts(90, 10), counts(85, 15), counts(82, 18)])?.interval[0]).toBe(0);

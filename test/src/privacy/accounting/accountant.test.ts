@@ -29,7 +29,9 @@ describe("epsilon by the best accountant", () => {
 		}
 	}
 
-	it("never finds a Renyi bound below the distribution's lower one: two accountants that share no code", () => {
+	it("never finds a Renyi bound below the distribution's lower one: two accountants that share no code", {
+		tags: "slow",
+	}, () => {
 		let compared = 0;
 		for (const [kind, mechanismOf] of Object.entries(MECHANISMS)) {
 			if (kind === "randomizedResponse") continue;

@@ -129,7 +129,9 @@ describe("RdpFilter", () => {
 		expect(worstDelta(mechanisms, rule, epsilon, 4)).toBeLessThanOrEqual(delta);
 	});
 
-	it("holds over deeper trees of stronger and weaker mechanisms, and lets enough through to be put to the test", () => {
+	it("holds over deeper trees of stronger and weaker mechanisms, and lets enough through to be put to the test", {
+		tags: "slow",
+	}, () => {
 		for (const limits of [
 			{ epsilonLimit: 2, deltaLimit: 0.05 },
 			{ epsilonLimit: 5, deltaLimit: 0.01 },

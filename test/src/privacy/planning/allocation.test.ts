@@ -97,7 +97,7 @@ describe("the optimal allocation", () => {
 			],
 			0.01,
 		],
-	])("is not beaten by its neighbours at the same epsilon, %s", (_, phases, tolerance) => {
+	])("is not beaten by its neighbours at the same epsilon, %s", { tags: "slow" }, (_, phases, tolerance) => {
 		const best = allocate({ ...TARGET, phases, strategy: { kind: "optimal" } });
 		const random = seededRandomForTests(1);
 		for (let trial = 0; trial < 12; trial++) {

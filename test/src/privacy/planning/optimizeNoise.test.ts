@@ -21,7 +21,7 @@ const REQUEST: OptimizationRequest = {
 };
 
 describe("optimizing noise", () => {
-	it("finds the least noise beside the signal within the target and the work", () => {
+	it("finds the least noise beside the signal within the target and the work", { tags: "slow" }, () => {
 		const { best, meetsLimit, excess } = optimizeNoise(REQUEST);
 		expect(best.samplingProbability * REQUEST.records * best.steps).toBeLessThanOrEqual(REQUEST.largestWork);
 		const event = selfComposed(roundEvent(best.samplingProbability, best.noiseMultiplier), best.steps);

@@ -62,7 +62,7 @@ const asNumber = (value: bigint): number => Number(value) / 2 ** 400;
 const SIGMAS = [0.1, 167.1, 167.3, 8651.3, 2 ** 22];
 
 describe("the table of the bulk sampler", () => {
-	it("proposes cells by their exact weights up to less than 2^-104 in all", () => {
+	it("proposes cells by their exact weights up to less than 2^-104 in all", { tags: "slow" }, () => {
 		for (const sigma of [0.7, 99.9, 8651.3, 2 ** 22]) {
 			const table = buildCellTable(sigma);
 			const weight = weightOf(sigma);
@@ -116,7 +116,7 @@ describe("the table of the bulk sampler", () => {
 		}
 	});
 
-	it("calls sure only what is certain, and nearly all that is", () => {
+	it("calls sure only what is certain, and nearly all that is", { tags: "slow" }, () => {
 		for (const sigma of SIGMAS) {
 			const { lowBits, thresholds, alias, entries } = buildCellTable(sigma);
 			const leading = 1n << BigInt(20 - lowBits);

@@ -164,7 +164,7 @@ describe("exact samplers", () => {
 		expect(third.numerator * 3n).not.toBe(third.denominator);
 	});
 
-	it("draw uniform integers below any bound, without modulo bias", () => {
+	it("draw uniform integers below any bound, without modulo bias", { tags: "slow" }, () => {
 		const words = new RandomWords(seededWordsForTests(70));
 		// 3 * 2^51: plain word53 % bound would make the lower third of the range twice as likely.
 		for (const bound of [1, 3, 6, 2 ** 32, 3 * 2 ** 51]) {

@@ -43,7 +43,7 @@ describe("bulk discrete Gaussian: the law", () => {
 		expect(worst(draw(8651.3, 2_000_000, 20), 8651.3)).toBeGreaterThan(FALSE_ALARM_RATE);
 	});
 
-	it("is rejected by the same tests when slightly wrong", () => {
+	it("is rejected by the same tests when slightly wrong", { tags: "slow" }, () => {
 		const good = draw(9, 1_600_000, 30);
 		expect(worst(good, 9)).toBeGreaterThan(FALSE_ALARM_RATE);
 		const rejected = (samples: ArrayLike<number>) => expect(worst(samples, 9)).toBeLessThan(FALSE_ALARM_RATE);
@@ -55,7 +55,9 @@ describe("bulk discrete Gaussian: the law", () => {
 		rejected(good.map((x) => Math.max(-35, Math.min(35, x))));
 	});
 
-	it("is the same in each of the four lanes, and the lanes know nothing of each other", () => {
+	it("is the same in each of the four lanes, and the lanes know nothing of each other", {
+		tags: "slow",
+	}, () => {
 		const sigma = 200;
 		const samples = draw(sigma, 1_600_000, 40);
 		for (let lane = 0; lane < 4; lane++) {
@@ -87,7 +89,7 @@ describe("bulk discrete Gaussian: the law", () => {
 describe("bulk discrete Gaussian: single words", () => {
 	const SIGMAS = [9, 300, 8651.3, 2 ** 21];
 
-	it("mean the same to the table and to the definition it abbreviates", () => {
+	it("mean the same to the table and to the definition it abbreviates", { tags: "slow" }, () => {
 		for (const sigma of SIGMAS) {
 			const table = buildCellTable(sigma);
 			const words = new Uint32Array(8000);
@@ -107,7 +109,7 @@ describe("bulk discrete Gaussian: single words", () => {
 		}
 	});
 
-	it("are decided in doubles as integers decide them", () => {
+	it("are decided in doubles as integers decide them", { tags: "slow" }, () => {
 		for (const sigma of SIGMAS) {
 			const table = buildCellTable(sigma);
 			const source = new RandomWords(seededWordsForTests(2));

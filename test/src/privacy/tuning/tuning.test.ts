@@ -51,35 +51,39 @@ describe("the number of trials", () => {
 		[0, 4],
 		[0.5, 3],
 		[-0.5, 2],
-	])("has the law of shape %d and mean %d (chi-square, false alarm below 1e-6)", (shape, meanTrials) => {
-		const words = new RandomWords(seededWordsForTests(17));
-		const sample = trialCount({ meanTrials, shape });
-		const law = lawOf(shape, meanTrials);
-		const draws = 40_000;
-		const counts = new Map<number, number>();
-		let total = 0;
-		for (let i = 0; i < draws; i++) {
-			const k = sample(words);
-			total += k;
-			counts.set(k, (counts.get(k) ?? 0) + 1);
-		}
-		let statistic = 0;
-		let cells = 0;
-		let rest = 1;
-		let seen = draws;
-		for (let k = 1; law(k) * draws >= 10; k++) {
-			const expected = law(k) * draws;
-			statistic += ((counts.get(k) ?? 0) - expected) ** 2 / expected;
-			cells += 1;
-			rest -= law(k);
-			seen -= counts.get(k) ?? 0;
-		}
-		statistic += (seen - rest * draws) ** 2 / (rest * draws);
-		// Wilson and Hilferty's approximation of the chi-square quantile at 1 - 1e-6, z = 4.7534.
-		const quantile = cells * (1 - 2 / (9 * cells) + 4.7534 * Math.sqrt(2 / (9 * cells))) ** 3;
-		expect(statistic).toBeLessThan(quantile);
-		expect(Math.abs(total / draws / meanTrials - 1)).toBeLessThan(0.06);
-	});
+	])(
+		"has the law of shape %d and mean %d (chi-square, false alarm below 1e-6)",
+		{ tags: "slow" },
+		(shape, meanTrials) => {
+			const words = new RandomWords(seededWordsForTests(17));
+			const sample = trialCount({ meanTrials, shape });
+			const law = lawOf(shape, meanTrials);
+			const draws = 40_000;
+			const counts = new Map<number, number>();
+			let total = 0;
+			for (let i = 0; i < draws; i++) {
+				const k = sample(words);
+				total += k;
+				counts.set(k, (counts.get(k) ?? 0) + 1);
+			}
+			let statistic = 0;
+			let cells = 0;
+			let rest = 1;
+			let seen = draws;
+			for (let k = 1; law(k) * draws >= 10; k++) {
+				const expected = law(k) * draws;
+				statistic += ((counts.get(k) ?? 0) - expected) ** 2 / expected;
+				cells += 1;
+				rest -= law(k);
+				seen -= counts.get(k) ?? 0;
+			}
+			statistic += (seen - rest * draws) ** 2 / (rest * draws);
+			// Wilson and Hilferty's approximation of the chi-square quantile at 1 - 1e-6, z = 4.7534.
+			const quantile = cells * (1 - 2 / (9 * cells) + 4.7534 * Math.sqrt(2 / (9 * cells))) ** 3;
+			expect(statistic).toBeLessThan(quantile);
+			expect(Math.abs(total / draws / meanTrials - 1)).toBeLessThan(0.06);
+		},
+	);
 
 	it("may be none with the Poisson law alone", () => {
 		const words = new RandomWords(seededWordsForTests(3));

@@ -116,16 +116,16 @@ describe("parties that compute on shares", () => {
 		expect(() => opened(second.build(), [])).toThrow(/has kept no "x" of 2 elements/);
 	});
 
-	it("add up and multiply exactly among a hundred", () => {
+	it("add up and multiply exactly among a hundred", { tags: "slow", timeout: 60_000 }, () => {
 		const circuit = new CircuitBuilder("p61", 100);
 		const inputs = Array.from({ length: 100 }, (_, party) => circuit.input(party, "x", 2));
 		const total = circuit.combine(inputs.map((vector) => [vector, 1n]));
 		circuit.output("square", circuit.multiply(total, total));
 		const values = inputs.map((_, party) => ({ x: of(party, 1) }));
 		expect(opened(circuit.build(), values).square).toEqual([4950n ** 2n, 10000n]);
-	}, 60_000);
+	});
 
-	it("round and compare numbers of others among more than sixteen", () => {
+	it("round and compare numbers of others among more than sixteen", { tags: "slow" }, () => {
 		const circuit = new CircuitBuilder("p127", 17);
 		const range = { least: -(2n ** 40n), largest: 2n ** 40n };
 		const [a, b] = [17, 18].map((place) => new Numbers(circuit, circuit.input(place, "x", 12), 0, range));

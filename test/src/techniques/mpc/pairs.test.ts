@@ -49,7 +49,7 @@ describe("two parties", () => {
 		expect(result.three).toEqual([0, 1, 2].map((i) => drawn[i]! * drawn[i + 3]! * drawn[1]!));
 	});
 
-	it("make many products under encryption", async () => {
+	it("make many products under encryption", { tags: "slow", timeout: 120_000 }, async () => {
 		const circuit = new CircuitBuilder("p61", 2);
 		const length = 1000;
 		const [a, b] = [0, 1].map((party) => circuit.input(party, "x", length)) as [Vector, Vector];
@@ -85,5 +85,5 @@ describe("two parties", () => {
 				expect.objectContaining({ code: "mpc.malformed", facts: { places: [from] } }),
 			);
 		}
-	}, 120_000);
+	});
 });

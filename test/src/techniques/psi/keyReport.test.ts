@@ -69,7 +69,7 @@ it.each([
 	},
 );
 
-it("says when it has looked for merged keys among the first ones only", async () => {
+it("says when it has looked for merged keys among the first ones only", { tags: "slow" }, async () => {
 	const found = await report([...Array.from({ length: 250_001 }, (_, i) => `${i}`), "5.0"]);
 	expect(found).toMatchObject({ merged: 1, mergedAmong: 250_000 });
 });

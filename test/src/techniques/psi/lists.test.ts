@@ -105,7 +105,7 @@ it("finds a record by any of the keys that a similar name has, and counts it onc
 	);
 });
 
-it("takes no more memory for more keys", async () => {
+it("takes no more memory for more keys", { tags: "slow" }, async () => {
 	setFlagsFromString("--expose_gc");
 	const collect = runInNewContext("gc") as () => void;
 	const used = () => {

@@ -71,13 +71,16 @@ it("rounds the largest value of a key without bias, however many records the key
 	expect(Math.abs(sum - 1000)).toBeLessThan(180);
 });
 
-it("does not fail a noised sum because one key is very frequent", async () => {
+it("does not fail a noised sum because one key is very frequent", {
+	tags: "slow",
+	timeout: 60_000,
+}, async () => {
 	// 2.2 million entries would be more than one partition can sort.
 	const rows = Array.from({ length: 22_000 }, (): Row => ["everybody", 1]);
 	const noise = planCountNoise({ epsilon: 100, delta: 1e-6 }, 100);
 	const { keys } = await list(rows, { maximumRecords: 22_000, noise, sum: sumOf(100, 1) });
 	expect(keys).toBe(2_200_000 + addedKeys(noise));
-}, 60_000);
+});
 
 it("reads the number of keys from the size of a table", () => {
 	for (let names = 0; names < 100; names++) expect(namesIn(tableBytes(names))).toBe(names);

@@ -20,7 +20,7 @@ function hashesOf(keys: number): Uint32Array {
 	return hashes;
 }
 
-it("tells both sides what is common, and refuses what does not belong to it", async () => {
+it("tells both sides what is common, and refuses what does not belong to it", { tags: "slow" }, async () => {
 	const id = randomBytes(32);
 	const [own, others] = [hashesOf(30), hashesOf(20)];
 	others.set(own.subarray(10 * HASH_WORDS, 15 * HASH_WORDS), 3 * HASH_WORDS);
@@ -60,7 +60,9 @@ it("tells both sides what is common, and refuses what does not belong to it", as
 	expect(places.filter((place) => place < 20 && sender.common.has(place))).toEqual([3, 4, 5, 6, 7]);
 });
 
-it("sends the same claims whichever bins the receiver's other keys leave to the common ones", async () => {
+it("sends the same claims whichever bins the receiver's other keys leave to the common ones", {
+	tags: "slow",
+}, async () => {
 	const id = randomBytes(32);
 	/** Keys whose choices all fall into different bins. */
 	const spread = (keys: number, firstBin: number) =>
@@ -102,7 +104,9 @@ it("sends the same claims whichever bins the receiver's other keys leave to the 
 	expect(await claimsOf(crowded)).toEqual(await claimsOf(alone));
 });
 
-it("claims no key that the sender does not know, although a secret of zeros gives it every bin's value", async () => {
+it("claims no key that the sender does not know, although a secret of zeros gives it every bin's value", {
+	tags: "slow",
+}, async () => {
 	const id = randomBytes(32);
 	const own = hashesOf(30);
 	const bins = binCount(30);

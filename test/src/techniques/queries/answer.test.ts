@@ -121,7 +121,7 @@ describe("answers of a federation", () => {
 		}
 	});
 
-	it("quantiles: each interval holds, also with half the records at one value", () => {
+	it("quantiles: each interval holds, also with half the records at one value", { tags: "slow" }, () => {
 		const spread = population(3000);
 		const heaped = spread.map((person, i) => (i % 2 === 0 ? { ...person, age: 50 } : person));
 		for (const [people, seed] of [

@@ -168,7 +168,7 @@ describe("a compressed job", () => {
 			{ robustness: undefined },
 		],
 	];
-	it.each(settings)("%s, learns", async (_, compression, training, least, more) => {
+	it.each(settings)("%s, learns", { tags: "slow" }, async (_, compression, training, least, more) => {
 		const job = digitsJob({
 			...bounded,
 			...more,

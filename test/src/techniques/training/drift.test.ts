@@ -106,7 +106,9 @@ async function distanceAfter(
 }
 
 describe("drift between sites", () => {
-	it("leaves averaged local epochs beside the best common model; control variates take them there", async () => {
+	it("leaves averaged local epochs beside the best common model; control variates take them there", {
+		tags: "slow",
+	}, async () => {
 		const averaged = await distanceAfter({ algorithm: "fedavg" }, 150);
 		await federation?.dispose();
 		const controlled = await distanceAfter({ algorithm: "scaffold" }, 150);
@@ -114,14 +116,16 @@ describe("drift between sites", () => {
 		expect(controlled).toBeLessThan(0.02);
 	});
 
-	it("is less with steps pulled towards the common model", async () => {
+	it("is less with steps pulled towards the common model", { tags: "slow" }, async () => {
 		const averaged = await distanceAfter({ algorithm: "fedavg" }, 120);
 		await federation?.dispose();
 		const pulled = await distanceAfter({ algorithm: "fedprox", proximalWeight: 2 }, 120);
 		expect(pulled).toBeLessThan(0.7 * averaged);
 	});
 
-	it("of sites that take more steps than others is evened out by dividing by the steps", async () => {
+	it("of sites that take more steps than others is evened out by dividing by the steps", {
+		tags: "slow",
+	}, async () => {
 		// 32, 8 and 8 steps a round. Small ones over records of equal spread leave their imbalance as the main error.
 		const rows = [4096, 1024, 1024];
 		const training = { localBatch: 256, localEpochs: 2, localLearningRate: 0.01 };
@@ -187,7 +191,9 @@ describe("the common state", () => {
 });
 
 describe("control variates", () => {
-	it("stay one account through sites that are away, or contribute and are left out of the sum", async () => {
+	it("stay one account through sites that are away, or contribute and are left out of the sum", {
+		tags: "slow",
+	}, async () => {
 		const distance = await distanceAfter({ algorithm: "scaffold" }, 160, lineSites(), (round) => {
 			const site = round % 3;
 			if (round % 4 === 1) return [[0, 1, 2].filter((other) => other !== site), [site]];

@@ -119,7 +119,7 @@ describe.each(Object.entries(jobs))("%s", (_, job) => {
 		}
 	});
 
-	it("learns, and its state goes through bytes and back", async () => {
+	it("learns, and its state goes through bytes and back", { tags: "slow", timeout: 30_000 }, async () => {
 		const federation = await federationOf(job);
 		for (let round = 0; round < job.training.rounds; round++) await federation.round();
 		const decoded = decodeGlobalState(encodeGlobalState(federation.state), plan.parameterCount);
@@ -128,7 +128,7 @@ describe.each(Object.entries(jobs))("%s", (_, job) => {
 		if (job.privacy.mechanism === "distributed_gaussian" && job.privacy.unit === "client") return;
 		// Guessing gets 0.1.
 		expect(await federation.accuracyOn(digitsSites(5))).toBeGreaterThan(0.3);
-	}, 30_000);
+	});
 
 	it("releases noise for an empty batch, as much as for any other", async () => {
 		const federation = await federationOf(job, [emptySite()]);

@@ -79,6 +79,7 @@ describe("organizations that disagree", () => {
 		{ method: "clustered" },
 	])(
 		"are served by $method, each by its own model, where one common model fails",
+		{ tags: "slow" },
 		async (personalization) => {
 			const own = await run(job(personalization));
 			expect(worst(own)).toBeGreaterThan(0.75);

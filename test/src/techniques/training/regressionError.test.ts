@@ -44,27 +44,31 @@ function costs(scale: string, privacy: object) {
 }
 
 describe("the error of a regression", () => {
-	it.each(["unit", "symmetric"])("is told in the label's unit, with scale %s", async (scale) => {
-		const { spec, data } = costs(scale, none);
-		const sites = await TestFederation.create(spec, data, WHO);
-		for (let round = 0; round < 12; round++) await sites.round();
-		const { parameters } = sites.state;
-		const { error, errorMargin, accuracy } = await sites.round();
-		const trainer = await createTrainer({ model: sites.plan.model });
-		let distance = 0;
-		let count = 0;
-		for (const { heldOut } of data) {
-			const answers = await trainer.predict(parameters, heldOut.features);
-			for (const [row, answer] of answers.entries()) distance += Math.abs(answer - heldOut.labels[row]!);
-			count += heldOut.rows;
-		}
-		await trainer.dispose();
-		await sites.dispose();
-		const expected = (distance / count) * (scale === "unit" ? 1_000_000 : 500_000);
-		expect(expected).toBeGreaterThan(1000);
-		expect(Math.abs(error! / expected - 1)).toBeLessThan(0.02);
-		expect({ errorMargin, accuracy }).toEqual({});
-	});
+	it.each(["unit", "symmetric"])(
+		"is told in the label's unit, with scale %s",
+		{ tags: "slow" },
+		async (scale) => {
+			const { spec, data } = costs(scale, none);
+			const sites = await TestFederation.create(spec, data, WHO);
+			for (let round = 0; round < 12; round++) await sites.round();
+			const { parameters } = sites.state;
+			const { error, errorMargin, accuracy } = await sites.round();
+			const trainer = await createTrainer({ model: sites.plan.model });
+			let distance = 0;
+			let count = 0;
+			for (const { heldOut } of data) {
+				const answers = await trainer.predict(parameters, heldOut.features);
+				for (const [row, answer] of answers.entries()) distance += Math.abs(answer - heldOut.labels[row]!);
+				count += heldOut.rows;
+			}
+			await trainer.dispose();
+			await sites.dispose();
+			const expected = (distance / count) * (scale === "unit" ? 1_000_000 : 500_000);
+			expect(expected).toBeGreaterThan(1000);
+			expect(Math.abs(error! / expected - 1)).toBeLessThan(0.02);
+			expect({ errorMargin, accuracy }).toEqual({});
+		},
+	);
 
 	it("comes with what noise leaves open", async () => {
 		const { spec, data } = costs("symmetric", noised);

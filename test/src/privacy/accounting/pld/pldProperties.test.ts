@@ -47,7 +47,7 @@ describe("every mechanism's privacy-loss distribution", () => {
 	for (const step of steps) {
 		const name = step.kind === "poissonSampled" ? `sampled ${step.event.kind}` : step.kind;
 
-		it(`${name}: counts n as n times one, in any order and grouping`, () => {
+		it(`${name}: counts n as n times one, in any order and grouping`, { tags: "slow" }, () => {
 			const counted = pldEpsilon(selfComposed(step, 12), DELTA);
 			expectAlike(counted, pldEpsilon(composed(...Array<PrivacyEvent>(12).fill(step)), DELTA), "list");
 			const split = composed(selfComposed(step, 5), selfComposed(selfComposed(step, 1), 7));
@@ -60,7 +60,7 @@ describe("every mechanism's privacy-loss distribution", () => {
 			);
 		});
 
-		it(`${name}: grows with the count and with 1/delta, and epsilon inverts delta`, () => {
+		it(`${name}: grows with the count and with 1/delta, and epsilon inverts delta`, { tags: "slow" }, () => {
 			const epsilonOf = (count: number, delta: number) => pldEpsilon(selfComposed(step, count), delta);
 			expect(epsilonOf(20, DELTA).lower).toBeGreaterThan(epsilonOf(10, DELTA).upper);
 			expect(epsilonOf(10, 1e-9).upper).toBeGreaterThanOrEqual(epsilonOf(10, DELTA).lower);
@@ -211,7 +211,7 @@ describe("far outside the usual parameters", () => {
 		[0.01, 1, 1_000_000, 1e-30],
 		[1e-3, 0.3, 1000, 1e-15],
 	] as const) {
-		it(`q ${q}, z ${z}, ${count} steps, delta ${delta}: close bounds`, () => {
+		it(`q ${q}, z ${z}, ${count} steps, delta ${delta}: close bounds`, { tags: "slow" }, () => {
 			const { lower, upper } = pldEpsilon(selfComposed(poissonSampled(q, gaussian(z)), count), delta);
 			expect(lower).toBeLessThanOrEqual(upper);
 			expect(lower).toBeGreaterThan(upper * (1 - 1e-3));

@@ -72,7 +72,7 @@ const families: Readonly<Record<string, (params: Params) => PrivacyEvent>> = {
 
 describe("privacy-loss distributions against the certified figures", () => {
 	for (const [family, eventOf] of Object.entries(families)) {
-		it(`bounds ${family} from both sides`, () => {
+		it(`bounds ${family} from both sides`, { tags: "slow" }, () => {
 			for (const [i, { id, params, expected }] of vectors<Params, Expected>(family).entries()) {
 				if (family === "laplace" && i % 6 !== 0) continue;
 				judge(id, expected, pldEpsilon(eventOf(params), params.delta));
@@ -80,7 +80,9 @@ describe("privacy-loss distributions against the certified figures", () => {
 		});
 	}
 
-	it("bounds DP-SGD from both sides (every sixteenth figure; npm run check:vectors has them all)", () => {
+	it("bounds DP-SGD from both sides (every sixteenth figure; npm run check:vectors has them all)", {
+		tags: "slow",
+	}, () => {
 		let compared = 0;
 		for (const [i, { id, params, expected }] of vectors<Params, Expected>(
 			"dpsgd_poisson_gaussian",
@@ -96,7 +98,7 @@ describe("privacy-loss distributions against the certified figures", () => {
 		expect(compared).toBeGreaterThan(38);
 	});
 
-	it("bounds mixtures of mechanisms", () => {
+	it("bounds mixtures of mechanisms", { tags: "slow" }, () => {
 		interface Part {
 			readonly type: string;
 			readonly q: number;
@@ -155,7 +157,7 @@ describe("privacy-loss distributions against the certified figures", () => {
 		}
 	});
 
-	it("bounds what an attacker can do", () => {
+	it("bounds what an attacker can do", { tags: "slow" }, () => {
 		for (const { id, params, expected } of vectors<Params & { fpr: number[] }, { tpr_upper_bound: number[] }>(
 			"tradeoff_from_pld",
 		)) {

@@ -16,7 +16,9 @@ const steps = (rate: number, noise: number, count: number) =>
 const magnitude = (min: number, max: number) =>
 	fc.noBias(fc.integer({ min: 0, max: 1000 })).map((at) => min * (max / min) ** (at / 1000));
 
-it("is never below the proven lower bound, and within a thousandth of the upper one", () => {
+it("is never below the proven lower bound, and within a thousandth of the upper one", {
+	tags: "slow",
+}, () => {
 	let answered = 0;
 	fc.assert(
 		fc.property(

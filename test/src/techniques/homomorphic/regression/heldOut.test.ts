@@ -47,7 +47,7 @@ describe("accuracy", () => {
 		return together(measureAccuracy(own, labels, session), contributeToAccuracy(others, session), change);
 	};
 
-	it.each([10, 4096, 4097])("of %i records is exact", async (records) => {
+	it.each([10, 4096, 4097])("of %i records is exact", { tags: "slow" }, async (records) => {
 		const [own, others] = [scoresFor(records, 1), scoresFor(records, 2)];
 		const labels = scoresFor(records, 3).map((noise, i) => Number(own[i]! + others[i]! + noise > 0));
 		const correct = labels.filter((label, i) => Number(own[i]! + others[i]! > 0) === label).length;
@@ -67,7 +67,7 @@ describe("accuracy", () => {
 			if (message.length > 0) expect(again[turn]).not.toEqual(message);
 	});
 
-	it("fails on a truncated message in any turn", async () => {
+	it("fails on a truncated message in any turn", { tags: "slow" }, async () => {
 		const scores = scoresFor(10, 1);
 		const labels = new Float64Array(10);
 		const { received } = await run(scores, scores, labels);
@@ -111,11 +111,14 @@ describe("root mean squared error", () => {
 		},
 	);
 
-	it("does not overflow with the largest errors on the most records that can be held out", async () => {
+	it("does not overflow with the largest errors on the most records that can be held out", {
+		tags: "slow",
+		timeout: 60_000,
+	}, async () => {
 		const records = 500_000;
 		const { value } = await run(new Float64Array(records).fill(5), new Float64Array(records).fill(4));
 		expect(value).toBeCloseTo(9, 6);
-	}, 60_000);
+	});
 
 	it("fails on a total of the wrong length", async () => {
 		const longer: Change = (message, turn) =>

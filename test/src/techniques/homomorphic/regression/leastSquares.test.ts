@@ -104,13 +104,17 @@ it.each([
 	[1000, 0.5, 100],
 	[10_000, 0.5, 200],
 	[1000, 0.9, 500],
-])("converges on %i records with correlation %f in %i steps", async (records, correlation, steps) => {
-	const { offBy, warnings } = await fitted(records, correlation, steps);
-	expect(warnings).toEqual([]);
-	expect(offBy).toBeLessThan(0.1);
-});
+])(
+	"converges on %i records with correlation %f in %i steps",
+	{ tags: "slow" },
+	async (records, correlation, steps) => {
+		const { offBy, warnings } = await fitted(records, correlation, steps);
+		expect(warnings).toEqual([]);
+		expect(offBy).toBeLessThan(0.1);
+	},
+);
 
-it("warns whenever a coefficient is more than half a standard error off", async () => {
+it("warns whenever a coefficient is more than half a standard error off", { tags: "slow" }, async () => {
 	let wrong = 0;
 	for (const correlation of [0.5, 0.9, 0.99, 0.998])
 		for (const steps of [1, 10, 40, 160]) {

@@ -107,6 +107,7 @@ function trainedInTheClear(spec: EncryptedJob): number[] {
 
 it.each(["logistic_regression", "linear_regression"] as const)(
 	"trains a %s as in the clear, from stage to stage",
+	{ tags: "slow", timeout: 60_000 },
 	async (kind) => {
 		const spec = jobOf(kind, 12);
 		const parties = partiesOf(spec);
@@ -141,7 +142,6 @@ it.each(["logistic_regression", "linear_regression"] as const)(
 		// The other one is shown how good the model of the submitter's columns alone is, and not that model.
 		expect((read("part", shown[0] as Uint8Array) as Part).alone).toHaveLength(0);
 	},
-	60_000,
 );
 
 it.each([
@@ -194,7 +194,10 @@ it("names no record in the error that the other organization receives", async ()
 	expect(await errorWithGapAt(3)).toEqual(await errorWithGapAt(77));
 });
 
-it("ends where the records differ, and where a message was changed", async () => {
+it("ends where the records differ, and where a message was changed", {
+	tags: "slow",
+	timeout: 60_000,
+}, async () => {
 	const spec = jobOf("linear_regression", 1);
 	const records = [recordsFor(spec, 0, true), recordsFor(spec, 0, false)];
 	const run = (others: StageRecords, change?: Change) =>
@@ -214,4 +217,4 @@ it("ends where the records differ, and where a message was changed", async () =>
 	const foreign: Change = (message, count) =>
 		count === 1 ? say("vectors", { vectors: [randomBytes(5000)] }) : message;
 	await expect(run(own, foreign)).rejects.toThrow(ended("encryption.malformed"));
-}, 60_000);
+});

@@ -146,7 +146,7 @@ function exactJob(changes: Readonly<Record<string, unknown>> = {}): ResolvedSums
 
 const among = (participants: number) => ({ participants, corruption: 0, minimumSurvivors: participants });
 
-it("tells exact results where nothing is promised", async () => {
+it("tells exact results where nothing is promised", { tags: "slow", timeout: 60_000 }, async () => {
 	const people = population(90);
 	const spec = exactJob();
 	const plan = planSums(spec, among(PARTIES));
@@ -163,7 +163,7 @@ it("tells exact results where nothing is promised", async () => {
 		mean: expect.closeTo(people.reduce((sum, { age }) => sum + age, 0) / 90, 3),
 		records: 90,
 	});
-}, 60_000);
+});
 
 it("refuses jobs that would tell more than a sum of many", () => {
 	const invalid = (message: RegExp) =>

@@ -47,7 +47,7 @@ describe("three organizations and a garbled circuit", () => {
 		);
 	});
 
-	it("send it in pieces of bounded size", () => {
+	it("send it in pieces of bounded size", { tags: "slow" }, () => {
 		const lanes = 4000;
 		let [longest, turns] = [0, 0];
 		const [told] = computeGarbled(
@@ -241,7 +241,7 @@ describe("programs of garbled circuits", () => {
 		expect(largest({ measure: "sum", column: "days", bounds: [0, 9] })(...sites)).toEqual(arms("y", "x"));
 	});
 
-	it("tell the largest and the smallest values, and not whose they are", () => {
+	it("tell the largest and the smallest values, and not whose they are", { tags: "slow" }, () => {
 		const days = fc.array(fc.integer({ min: 0, max: 100 }), { maxLength: 12 });
 		for (const contributors of [2, 3])
 			fc.assert(
@@ -271,7 +271,7 @@ describe("programs of garbled circuits", () => {
 			);
 	});
 
-	it("tell the median of two organizations' records, however many each has", () => {
+	it("tell the median of two organizations' records, however many each has", { tags: "slow" }, () => {
 		const choice = median.schema.parse({
 			name: "median",
 			column: "days",

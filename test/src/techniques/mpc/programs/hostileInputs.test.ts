@@ -79,7 +79,7 @@ describe.each([
 		requireSafeOpenings(circuit);
 	});
 
-	it("names a party whose input is just outside of its range", () => {
+	it("names a party whose input is just outside of its range", { tags: "slow" }, () => {
 		const honest = inputsFor(ORDINARY);
 		const { name, range } = own.at(-1)!;
 		const hostile = { ...honest, [name]: honest[name]!.with(-1, Number(range!.least) - 1) };
@@ -88,7 +88,9 @@ describe.each([
 		);
 	});
 
-	it("names a party with inputs at the ends of their ranges, or keeps every value under its mask", () => {
+	it("names a party with inputs at the ends of their ranges, or keeps every value under its mask", {
+		tags: "slow",
+	}, () => {
 		for (const isLargest of [() => true, () => false, (index: number) => index % 2 === 0])
 			try {
 				run(ORDINARY, extremes(isLargest));
@@ -97,7 +99,7 @@ describe.each([
 			}
 	});
 
-	it("passes degenerate records, and keeps every value under its mask", () => {
+	it("passes degenerate records, and keeps every value under its mask", { tags: "slow" }, () => {
 		const count = spec.data.records ?? (spec.program as { recordsPerSite?: number }).recordsPerSite ?? CAP;
 		const collinear = rowsOf(count, (index) => (index % 2 === 0 ? [0, 10] : [10, 0]));
 		run(CONSTANT, inputsFor(collinear));
@@ -160,7 +162,9 @@ it.each([
 	).toEqual([0n]);
 });
 
-it("keeps Newton's method under its masks on separable records and on marked rows of extremes", () => {
+it("keeps Newton's method under its masks on separable records and on marked rows of extremes", {
+	tags: "slow",
+}, () => {
 	const { run, extremes, inputsFor } = prepared(job("logistic_regression", { l2: 0, heldOut: 0, steps: 25 }));
 	// All honest records have the outcome.
 	for (const hostile of [inputsFor(ORDINARY), extremes((index) => index % 12 === 0)])

@@ -76,7 +76,9 @@ it("charges an organization's final evaluation to both parts, within the same bu
 	expect(proposed.last).toEqual(["train", "heldOut"]);
 });
 
-it("gives the final evaluation everything where a curve would be lost on the update's grid", () => {
+it("gives the final evaluation everything where a curve would be lost on the update's grid", {
+	tags: "slow",
+}, () => {
 	const job = jobOf({ training: { ...SGD, rounds: 8000 }, privacy: { ...SHARED, samplingRate: 0.001 } });
 	expect(heldOutCosts(job).rounds[0]).toBeGreaterThan(0);
 	const { rounds, charged } = heldOutCosts(asProposed(job));

@@ -49,14 +49,18 @@ describe("the 95 % interval", () => {
 		["more survivors than the noise was sized for", SHARED, SEVEN, new Array(7).fill(40)],
 		["dropouts", SHARED, SEVEN, new Array(5).fill(40)],
 		["each organization's own noise", { ...SHARED, mechanism: "site_gaussian" }, THREE, [20, 40, 200]],
-	])("covers the true accuracy in 93 to 97 of 100 evaluations with %s", (_, privacy, who, sizes) => {
-		const evaluate = evaluator(privacy, who, 2.5);
-		const sites = sizes.map((examples) => held(examples, 0.8));
-		const covered = Array.from({ length: RUNS }, () => evaluate(sites)).filter(
-			({ accuracyLow, accuracyHigh }) => accuracyLow! <= 0.8 && 0.8 <= accuracyHigh!,
-		);
-		expect(Math.abs(covered.length / RUNS - 0.95)).toBeLessThanOrEqual(0.02);
-	});
+	])(
+		"covers the true accuracy in 93 to 97 of 100 evaluations with %s",
+		{ tags: "slow" },
+		(_, privacy, who, sizes) => {
+			const evaluate = evaluator(privacy, who, 2.5);
+			const sites = sizes.map((examples) => held(examples, 0.8));
+			const covered = Array.from({ length: RUNS }, () => evaluate(sites)).filter(
+				({ accuracyLow, accuracyHigh }) => accuracyLow! <= 0.8 && 0.8 <= accuracyHigh!,
+			);
+			expect(Math.abs(covered.length / RUNS - 0.95)).toBeLessThanOrEqual(0.02);
+		},
+	);
 
 	it("covers a regression's error and its loss", () => {
 		const evaluate = evaluator(SHARED, THREE, 2.5);

@@ -31,7 +31,10 @@ describe("gossip on digits dealt by Dirichlet 0.3 to ten sites", () => {
 		expect((await trainByGossip(spec({}), sites, SEED, false)).mean).toBeLessThan(0.7);
 	}, 60_000);
 
-	it("mixes slower over two neighbours than over four: sixteen nodes lose five points and more", async () => {
+	it("mixes slower over two neighbours than over four: sixteen nodes lose five points and more", {
+		tags: "slow",
+		timeout: 60_000,
+	}, async () => {
 		const many = dealUnevenly(16, 0.3, SEED);
 		const [two, four] = [
 			await trainByGossip(spec({ degree: 2 }), many, SEED),
@@ -39,9 +42,12 @@ describe("gossip on digits dealt by Dirichlet 0.3 to ten sites", () => {
 		];
 		expect(two.spectralGap).toBeLessThan(four.spectralGap / 2);
 		expect(two.mean).toBeLessThan(four.mean - 0.05);
-	}, 60_000);
+	});
 
-	it("bears a node that sends its model reversed and a hundredfold, by the radius alone", async () => {
+	it("bears a node that sends its model reversed and a hundredfold, by the radius alone", {
+		tags: "slow",
+		timeout: 60_000,
+	}, async () => {
 		const lying = (site: number, _: number, model: Float32Array) =>
 			site === 0 ? model.map((value) => -100 * value) : model;
 		const honest = sites.map((_, site) => site).slice(1);
@@ -49,5 +55,5 @@ describe("gossip on digits dealt by Dirichlet 0.3 to ten sites", () => {
 		expect(clipped.mean).toBeGreaterThan(fedavg - 0.15);
 		const unclipped = await trainByGossip(spec({ radius: 1e9 }), sites, SEED, true, lying, honest);
 		expect(unclipped.mean).toBeLessThan(0.3);
-	}, 60_000);
+	});
 });

@@ -87,7 +87,7 @@ describe("a report", () => {
 	const nothing = { features: new Float32Array(0), labels: new Float32Array(0), rows: 0 };
 	const plan = { noiseMultiplier: 10, sigma: 3600 };
 
-	test("of many records is near their mean loss, of few it is noise", async () => {
+	test("of many records is near their mean loss, of few it is noise", { tags: "slow" }, async () => {
 		const values = new Set<number>();
 		for (let i = 0; i < 40; i++) {
 			const { report } = await reportLoss(trainer(10_000), new Float32Array(0), nothing as never, plan, 8);

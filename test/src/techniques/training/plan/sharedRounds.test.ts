@@ -55,7 +55,7 @@ describe("a job whose rule is computed on shares", () => {
 		expect(() => jobWith("coordinate_median", { privacy: distributed, training })).toThrow(/site_gaussian/);
 	});
 
-	it("has a committee of many participants compute, drawn anew in each round", () => {
+	it("has a committee of many participants compute, drawn anew in each round", { tags: "slow" }, () => {
 		const rounds = planSharedRounds(choice("multi_krum", 3), 500, 4, who(100, 3));
 		expect(rounds).toMatchObject({ shape: { sites: 100, parties: 7 }, threshold: 3 });
 		// Of whom a fifth may be corrupt, as charters assume.

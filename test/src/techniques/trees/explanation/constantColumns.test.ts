@@ -47,7 +47,7 @@ it.each([
 	["explainable_boosting", 2.5, 2],
 	["explainable_boosting", 4.5, 4],
 	["boosted_trees", 2.5, 1],
-])("%s gives constant columns no importance, at log-odds of -%d", (kind, offset, seed) => {
+])("%s gives constant columns no importance, at log-odds of -%d", { tags: "slow" }, (kind, offset, seed) => {
 	const random = seededRandomForTests(seed);
 	const parts = [0, 1, 2].map(() => records(1600, offset, random));
 	const heldOut = prepare(records(1, offset, random), description);

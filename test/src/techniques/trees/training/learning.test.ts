@@ -58,13 +58,13 @@ describe.each(TREE_KINDS)("%s", (kind) => {
 		["noise in shares", PRIVATE, 0.68],
 		["sampled records", { ...PRIVATE, samplingRate: 0.5 }, 0.65],
 		["site noise", { ...PRIVATE, mechanism: "site_gaussian", epsilon: 8 }, 0.68],
-	])("learns with %s, and reports how well", (_, privacy, least) => {
+	])("learns with %s, and reports how well", { tags: "slow" }, (_, privacy, least) => {
 		const { model, metrics, heldOut } = trained(patients, { kind }, { privacy });
 		expect(accuracyOf(model, heldOut)).toBeGreaterThan(least);
 		expect(metrics.accuracy).toBeCloseTo(accuracyOf(model, heldOut), 1);
 	});
 
-	it("learns from many organizations that are each protected as a whole", () => {
+	it("learns from many organizations that are each protected as a whole", { tags: "slow" }, () => {
 		const table = relabelled(patients, (codes) => codes[5]!);
 		const { model, heldOut } = trained(
 			table,
@@ -75,7 +75,9 @@ describe.each(TREE_KINDS)("%s", (kind) => {
 		expect(accuracyOf(model, heldOut)).toBeGreaterThan(0.85);
 	});
 
-	it("tells three classes by a missing value and by categories that are not neighbours", () => {
+	it("tells three classes by a missing value and by categories that are not neighbours", {
+		tags: "slow",
+	}, () => {
 		const table = relabelled(patients, (codes) => (Number.isNaN(codes[2]) ? 2 : codes[6]! % 2), [
 			"a",
 			"b",
@@ -85,7 +87,7 @@ describe.each(TREE_KINDS)("%s", (kind) => {
 		expect(accuracyOf(model, heldOut)).toBeGreaterThan(0.99);
 	});
 
-	it("predicts a number in its unit, though its bounds are far too wide", () => {
+	it("predicts a number in its unit, though its bounds are far too wide", { tags: "slow" }, () => {
 		const { model, metrics, heldOut } = trained(generatedTable("stays", 4000), { kind });
 		const error = mean(
 			predict(model, heldOut.features).map((days, row) => Math.abs(days - heldOut.labels[row]!)),
@@ -94,7 +96,7 @@ describe.each(TREE_KINDS)("%s", (kind) => {
 		expect(metrics.error).toBeCloseTo(error, 1);
 	});
 
-	it("predicts a cost that nine in ten do not have", () => {
+	it("predicts a cost that nine in ten do not have", { tags: "slow" }, () => {
 		const table = relabelled(generatedTable("stays", 3000), (codes) =>
 			codes[5] === 1 && codes[6] === 2 ? 200 : 0,
 		);
@@ -102,7 +104,7 @@ describe.each(TREE_KINDS)("%s", (kind) => {
 		expect(metrics.error).toBeLessThan(4);
 	});
 
-	it("predicts a rare outcome as often as it happens, in spite of clipping", () => {
+	it("predicts a rare outcome as often as it happens, in spite of clipping", { tags: "slow" }, () => {
 		const random = seededRandomForTests(3);
 		const table = relabelled(generatedTable("readmissions", 10_000), (codes) =>
 			Number(random() < 0.05 + 0.1 * codes[5]!),
@@ -127,7 +129,7 @@ describe.each(TREE_KINDS)("%s", (kind) => {
 describe("bins", () => {
 	const kind = "explainable_boosting";
 
-	it("are quantiles of skewed values within wide bounds, with their true shares", () => {
+	it("are quantiles of skewed values within wide bounds, with their true shares", { tags: "slow" }, () => {
 		const { model, train } = trained(generatedTable("loans", 3000), { kind, bins: { count: 16 } });
 		const debt = model.bins[1]!;
 		const bins = train.labels.map((_, row) => binOf(debt, train.features[10 * row + 1]!));

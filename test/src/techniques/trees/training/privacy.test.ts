@@ -38,6 +38,7 @@ const first = (records: Dataset, rows: number) =>
 describe.each(TREE_KINDS)("%s", (kind) => {
 	it.each(Object.entries(TABLES))(
 		"%s: in every round a record moves a site's integers by the sensitivity at most",
+		{ tags: "slow" },
 		(_, records) => {
 			const spec = treeJob(
 				records.description,

@@ -16,7 +16,7 @@ interface Answer {
 }
 
 describe("quantiles on shares", () => {
-	it("are the values at the fractions' ranks, to the grid", () => {
+	it("are the values at the fractions' ranks, to the grid", { tags: "slow" }, () => {
 		const fractions = [0.02, 0.1, 0.25, 0.5, 0.8, 0.98];
 		const { result, rounds } = runProgram(quantiles, { ...question, fractions }, sites);
 		for (const { fraction, value } of (result as Answer).quantiles) {
@@ -26,7 +26,7 @@ describe("quantiles on shares", () => {
 		expect(rounds).toEqual([11]);
 	});
 
-	it("stay hidden where too few records lie on one side", () => {
+	it("stay hidden where too few records lie on one side", { tags: "slow" }, () => {
 		const fractions = [0.01, 0.02, 0.98, 0.99];
 		const { result } = runProgram(quantiles, { ...question, fractions }, sites);
 		expect((result as Answer).quantiles.map(({ value }) => value !== null)).toEqual([

@@ -25,7 +25,7 @@ interface Answer {
 }
 
 describe("survival on shares", () => {
-	it("has the curves and the test of lifelines, and shows no curve of few records", () => {
+	it("has the curves and the test of lifelines, and shows no curve of few records", { tags: "slow" }, () => {
 		const { result, rounds } = runProgram(survival, { ...trial, minimumRecords: 20 }, sites, description);
 		const { curve, logRank } = result as Answer;
 		const hidden = arms.map((arm) => {
@@ -40,7 +40,7 @@ describe("survival on shares", () => {
 		expect(rounds[0]).toBeLessThanOrEqual(45);
 	});
 
-	it("tests nothing where a group is too small", () => {
+	it("tests nothing where a group is too small", { tags: "slow" }, () => {
 		const where = [{ column: "age", between: [40, 44] }];
 		const { result } = runProgram(survival, { ...trial, where, until: 4 }, sites, description);
 		expect((result as Answer).logRank).toBeNull();
@@ -121,7 +121,9 @@ describe("the curve at a time", () => {
 		});
 	});
 
-	it("leaves out records that were censored earlier in the step, and warns where their order is unknown", () => {
+	it("leaves out records that were censored earlier in the step, and warns where their order is unknown", {
+		tags: "slow",
+	}, () => {
 		const censoredAt = (time: number) =>
 			estimate(YEARLY, [
 				[10, 300, 1],
@@ -145,7 +147,9 @@ describe("the curve at a time", () => {
 		expect(1 - value).toBeLessThan(3 * standardError);
 	});
 
-	it("says that the median of an empty or withheld curve is unknown, and not that it is not reached", () => {
+	it("says that the median of an empty or withheld curve is unknown, and not that it is not reached", {
+		tags: "slow",
+	}, () => {
 		const result = estimate({ until: 3, by: { column: "a", categories: [5, 6] } }, [[20, 5, 0]]);
 		expect(result).toMatchObject({
 			median: { "a = 5": null, "a = 6": null },
@@ -154,7 +158,7 @@ describe("the curve at a time", () => {
 		});
 	});
 
-	it("warns where the grid ties most events of the log-rank test", () => {
+	it("warns where the grid ties most events of the log-rank test", { tags: "slow" }, () => {
 		// Half of each group has the event, all of the first group before any of the second.
 		const ends = [0.25, 0.75].flatMap((time) => [[20, time, 1] as const, [20, time + 200, 0] as const]);
 		const sites = [0, 1, 2].map(() => {

@@ -19,6 +19,7 @@ it.each([
 	["scoring", 30, 4, 1, {}],
 ])(
 	"the largest %s of %i features among %i that takes irls fits the default limits",
+	{ tags: "slow" },
 	(name, count, parties, fits, keys) => {
 		const features = Array.from({ length: count }, (_, i) => ({ column: `c${i}`, bounds: [0, 1] }));
 		const small = programJob(name, "secret_sharing", {}, { features, steps: undefined, ...keys });

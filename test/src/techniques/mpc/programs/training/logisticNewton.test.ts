@@ -35,7 +35,7 @@ const STANDARD_ERROR = Math.sqrt(1 / 99 + 1 + 1 / 96 + 1 / 4);
 const warned = (code: string) => ({ warnings: expect.arrayContaining([expect.objectContaining({ code })]) });
 
 describe("logistic regression by Newton's method", () => {
-	it("gives the odds ratio of a rare outcome, beside the penalized classifier", () => {
+	it("gives the odds ratio of a rare outcome, beside the penalized classifier", { tags: "slow" }, () => {
 		const result = fitted(RARE, {});
 		expect(result).toMatchObject({
 			coefficients: [

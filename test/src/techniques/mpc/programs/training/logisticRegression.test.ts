@@ -78,6 +78,7 @@ describe("the approximate solvers of logistic regression", () => {
 		["letter-recognition", { column: "lettr", equals: "H" }, 80],
 	])(
 		"newton matches the accuracy of plain training to within one held-out record: %s",
+		{ tags: "slow" },
 		async (name, positive, recordsPerSite) => {
 			const given = await shippedRecords(name, 3, recordsPerSite);
 			const asked = { positive, recordsPerSite, solver: "newton" };
@@ -92,7 +93,7 @@ describe("the approximate solvers of logistic regression", () => {
 		},
 	);
 
-	it("is nearly as accurate for fewer messages", () => {
+	it("is nearly as accurate for fewer messages", { tags: "slow" }, () => {
 		const plain = plainTraining(question, sites, description).accuracy;
 		const accuracy = (more: object) =>
 			(
@@ -120,7 +121,9 @@ describe("the approximate solvers of logistic regression", () => {
 		expect(outputs.coefficients!.every((value) => value === 0n)).toBe(true);
 	});
 
-	it("takes 12 rounds a step, and less than 3.5 MB a party for 16 steps on 1024 records of 32 features", () => {
+	it("takes 12 rounds a step, and less than 3.5 MB a party for 16 steps on 1024 records of 32 features", {
+		tags: "slow",
+	}, () => {
 		const features = Array.from({ length: 32 }, (_, i) => ({ column: `feature ${i}`, bounds: [0, 1] }));
 		const schedules = [15, 16].map((steps) => {
 			const circuit = new StageCircuit("p127", { parties: 3, contributors: 3, isPrivate: false });

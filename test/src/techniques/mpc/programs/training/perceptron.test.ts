@@ -59,7 +59,7 @@ function plainAccuracy(): number {
 }
 
 describe("a perceptron on shares", () => {
-	it("is about as often right as one that is trained in the clear", () => {
+	it("is about as often right as one that is trained in the clear", { tags: "slow" }, () => {
 		const { result, rounds } = runProgram(perceptron, question, sites, description);
 		const { accuracy } = result as { accuracy: number };
 		expect(accuracy).toBeGreaterThan(0.93);
@@ -67,7 +67,9 @@ describe("a perceptron on shares", () => {
 		expect(rounds[0]).toBeLessThanOrEqual(17 * 100 + 30);
 	});
 
-	it("learns with the settings of the example job, although half of its rows are padding", () => {
+	it("learns with the settings of the example job, although half of its rows are padding", {
+		tags: "slow",
+	}, () => {
 		const file = new URL("../../../../../../configs/jobs/mpc-perceptron.yaml", import.meta.url);
 		const { result } = runProgram(perceptron, parse(readFileSync(file, "utf8")).program, sites, description);
 		expect((result as { accuracy: number }).accuracy).toBeGreaterThan(0.93);

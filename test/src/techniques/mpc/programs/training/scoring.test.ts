@@ -7,7 +7,7 @@ import { shippedRecords } from "../shippedRecords.ts";
 
 const { description, sites } = await shippedRecords("breast-cancer", 3);
 
-it("scores each organization's own records", () => {
+it("scores each organization's own records", { tags: "slow" }, () => {
 	const given = {
 		positive: { column: "diagnosis", equals: "malignant" },
 		where: [{ column: "radius_mean", between: [9, 40] }],

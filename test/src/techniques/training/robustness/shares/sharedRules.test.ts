@@ -70,7 +70,7 @@ function vectorsFor(count: number, wrong: number, length = 6): Float64Array[] {
 const rounded = (vector: Float64Array) => vector.map((value) => decodeSmallFloat(encodeSmallFloat(value)));
 
 describe("the median on shares", () => {
-	it("is the median of the sites' numbers as floats of eight bits", () => {
+	it("is the median of the sites' numbers as floats of eight bits", { tags: "slow" }, () => {
 		for (const [sites, attackers] of [
 			[3, 1],
 			[5, 2],
@@ -141,7 +141,7 @@ it.each([
 });
 
 describe("multi-Krum on shares", () => {
-	it("is the mean of the vectors that it selects in the clear", () => {
+	it("is the mean of the vectors that it selects in the clear", { tags: "slow" }, () => {
 		const vectors = vectorsFor(5, 1);
 		const { aggregate, selected } = krum(vectors, 1, 4);
 		expect(selected).toEqual([0, 1, 2, 3]);
@@ -149,13 +149,13 @@ describe("multi-Krum on shares", () => {
 		for (const [i, value] of aggregate.entries()) expect(result[i]).toBeCloseTo(value, 5);
 	});
 
-	it("scores each vector by exactly its n - f - 2 nearest neighbours", () => {
+	it("scores each vector by exactly its n - f - 2 nearest neighbours", { tags: "slow" }, () => {
 		// Two neighbours give the scores 26, 17, 17, 10, 25, and drop the first vector. One or three would drop the last.
 		const vectors = [0, 1, 5, 6, 9].map((value) => Float64Array.of(value / 16));
 		expect([...aggregated(SHARED_RULES.multi_krum, vectors, 1)]).toEqual([5.25 / 16]);
 	});
 
-	it("takes means of groups among many, on shares that a committee of them holds", () => {
+	it("takes means of groups among many, on shares that a committee of them holds", { tags: "slow" }, () => {
 		const shape: SharedShape = { sites: 20, parties: 5, attackers: 1, length: 6, figures: 0 };
 		const vectors = vectorsFor(20, 1);
 		const inputs = vectors.map((vector) => SHARED_RULES.multi_krum.inputs(shape, vector, []));
@@ -168,7 +168,9 @@ describe("multi-Krum on shares", () => {
 			expect(value).toBeCloseTo(aggregate[i]!, 3);
 	});
 
-	it("names who shares a vector that looks short because its numbers wrap around the field", () => {
+	it("names who shares a vector that looks short because its numbers wrap around the field", {
+		tags: "slow",
+	}, () => {
 		const vectors = vectorsFor(5, 0);
 		expect(() =>
 			aggregated(SHARED_RULES.multi_krum, vectors, 1, (site, inputs) =>
