@@ -124,7 +124,7 @@ export function readCiphertext(opened: Opened, bytes: Uint8Array, primes: number
  * @param what names the input in error messages
  * @throws AlthingError with the given code
  */
-export function refusable<Result>(what: string, code: string, compute: () => Result): Result {
+function refusable<Result>(what: string, code: string, compute: () => Result): Result {
 	try {
 		return compute();
 	} catch (error) {

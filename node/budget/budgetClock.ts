@@ -4,7 +4,7 @@
  */
 
 /** If the wall clock jumps further ahead than this, renewals ignore it until a person confirms it. */
-export const MAX_JUMP_MS = 7 * 86_400_000;
+const MAX_JUMP_MS = 7 * 86_400_000;
 /** The largest backward step that counts as a routine clock correction. */
 const CORRECTION_MS = 3_600_000;
 

@@ -62,7 +62,7 @@ export interface SplitRecords {
 }
 
 /** The default parent account of all datasets. */
-export const ORGANIZATION = "organization";
+const ORGANIZATION = "organization";
 /**
  * A person may be in several datasets, so the provisional organization account gets this multiple of the
  * largest dataset limit.

@@ -13,7 +13,7 @@ import type { Question } from "./attachment.ts";
 import { packMessage, unpackMessage } from "./trainerMessage.ts";
 
 /** The long poll timeout. */
-export const WAIT_MS = 25_000;
+const WAIT_MS = 25_000;
 
 /** The handlers for authenticated trainer requests. */
 export interface TrainerRequests {

@@ -57,7 +57,7 @@ export type JobResponse = z.infer<typeof responseSchema>;
 const MAX_GENERATION = 1024;
 const generation = z.int().min(0).max(MAX_GENERATION);
 
-export const revealSchema = z.strictObject({
+const revealSchema = z.strictObject({
 	jobId,
 	peer: peerId,
 	nonce: bytes(32),

@@ -5,7 +5,7 @@ export const code = (text: string) => `\`${text}\``;
 export const codes = (texts: readonly string[]) => texts.map(code).join(", ");
 
 /** Escapes angle brackets outside code spans, which Markdown would read as HTML. */
-export function prose(text: string): string {
+function prose(text: string): string {
 	return text.replace(/`[^`]*`|</g, (match) => (match === "<" ? "&lt;" : match)).replaceAll("\n", " ");
 }
 

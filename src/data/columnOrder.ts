@@ -38,7 +38,7 @@ export function statesOrder(description: DatasetSchema): boolean {
  * label. Returns undefined for a schema that only counts its features or has a key, because labels and keys
  * come first as often as last.
  */
-export function columnOrderOf(description: DatasetSchema): readonly string[] | undefined {
+function columnOrderOf(description: DatasetSchema): readonly string[] | undefined {
 	const { columnOrder, features, key } = description;
 	if (columnOrder !== undefined) return columnOrder;
 	const isImplied = "columns" in features && key === undefined && !isPositional(description);

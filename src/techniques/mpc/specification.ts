@@ -66,7 +66,7 @@ export const programJobKeys = {
 	aggregation: z.strictObject({ phaseTimeoutMs }).prefault({}),
 };
 
-export const sharedJobSchema = z.strictObject({
+const sharedJobSchema = z.strictObject({
 	...programJobKeys,
 	data: programJobKeys.data.extend({
 		records: z
@@ -101,7 +101,7 @@ export const sharedJobSchema = z.strictObject({
 	privacy: privacySchema,
 });
 
-export const garbledJobSchema = z.strictObject({
+const garbledJobSchema = z.strictObject({
 	...programJobKeys,
 	technique: z.literal("secure_mpc"),
 	protocol: z

@@ -27,7 +27,7 @@ import { HostedParty } from "./hostedParty.ts";
 
 export const FEDERATION = "federation";
 export const JOB = "job";
-export const ROUNDS = 2;
+const ROUNDS = 2;
 export const PHASE_TIMEOUT_MS = 5000;
 const BITS = 4;
 export const MAX_INPUT = 2 ** BITS - 1;

@@ -1,12 +1,12 @@
 /** Flattens a job's specification into a list of settings. */
 type Spec = Readonly<Record<string, unknown>>;
 
-export function isObject(value: unknown): value is Spec {
+function isObject(value: unknown): value is Spec {
 	return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** Flattens nested values to dotted keys. Lists are not flattened. */
-export function flattened(value: Spec, prefix = ""): [key: string, value: unknown][] {
+function flattened(value: Spec, prefix = ""): [key: string, value: unknown][] {
 	return Object.entries(value).flatMap(([key, inner]) =>
 		isObject(inner) ? flattened(inner, `${prefix}${key}.`) : [[prefix + key, inner]],
 	);

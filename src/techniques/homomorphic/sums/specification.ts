@@ -17,7 +17,7 @@ import { type MpcJob, privacySchema, programJobKeys, programSchema } from "../..
 import { encryptionKeys } from "../securityBits.ts";
 
 /** The programs whose sums may be revealed exactly. */
-export const EXACT_PROGRAMS: readonly Program[] = [sum, mean, variance, histogram, groupBy];
+const EXACT_PROGRAMS: readonly Program[] = [sum, mean, variance, histogram, groupBy];
 /** The programs that can be computed from noised sums. */
 export const SUMMED_PROGRAMS: readonly Program[] = [
 	...EXACT_PROGRAMS,

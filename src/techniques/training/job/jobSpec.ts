@@ -49,7 +49,7 @@ export function checkJobSpec(value: unknown): JobSpec {
  * Validates a signed job, possibly of an earlier version, without changing it.
  * @throws AlthingError `job.invalid`
  */
-export function checkSignedJobSpec(value: unknown): JobSpec {
+function checkSignedJobSpec(value: unknown): JobSpec {
 	return validated(checkSpecification(value, jobSpecSchema), "job");
 }
 

@@ -174,7 +174,7 @@ export type StrictChoice = z.infer<typeof strictSchema>;
 export type SharedChoice = z.infer<typeof secretSharingSchema>;
 
 /** Modes with input validation under secure aggregation. Stored `strict` jobs are planned and audited as such. */
-export const VALIDATED_MODES: readonly RobustnessChoice["mode"][] = ["norm_bound", "reputation", "strict"];
+const VALIDATED_MODES: readonly RobustnessChoice["mode"][] = ["norm_bound", "reputation", "strict"];
 
 /** The information that each mode reveals about the updates. */
 const SHOWN: Readonly<Record<string, string>> = {

@@ -86,7 +86,7 @@ export function fitDistribution([least, largest]: Bounds, probes: readonly Probe
 	};
 }
 
-export function shareBelow({ codes, shares }: Distribution, code: number): number {
+function shareBelow({ codes, shares }: Distribution, code: number): number {
 	const measured = codes.indexOf(code);
 	return measured < 0 ? interpolated(codes, shares, code) : shares[measured]!;
 }

@@ -23,7 +23,7 @@ const GOLDEN_RATIO = 0.6180339887;
 const TAIL_DOUBT = 8;
 const MIN_SPREAD = 1e-6;
 
-export function surveyRounds({ spec, hasNoise }: Table): number {
+function surveyRounds({ spec, hasNoise }: Table): number {
 	const { rounds } = spec.training;
 	return Math.min(Math.ceil(SURVEY_SHARE * rounds), hasNoise ? MAX_ROUNDS : ROUNDS_WITHOUT_NOISE);
 }

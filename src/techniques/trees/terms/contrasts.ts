@@ -16,7 +16,7 @@ export interface Contrasts {
 }
 
 /** The contrast for the total, which moves the intercept. */
-export const CONSTANT: Contrasts = { axes: [], values: [Float64Array.of(1)], shares: Float64Array.of(1) };
+const CONSTANT: Contrasts = { axes: [], values: [Float64Array.of(1)], shares: Float64Array.of(1) };
 
 /**
  * Returns a term's contrasts. For one column, these are up to `splits` random splits and one for missing

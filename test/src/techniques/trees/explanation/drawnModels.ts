@@ -11,7 +11,7 @@ import type {
 	TreeModel,
 } from "../../../../../src/techniques/trees/model/treeModel.ts";
 
-export const LABELS = {
+const LABELS = {
 	binary: { kind: "class", column: "outcome", classes: ["alive", "died"] },
 	multiclass: { kind: "class", column: "stage", classes: ["0", "I", "II", "III", "IV", "unknown"] },
 	regression: { kind: "number", column: "days", bounds: [0, 100] },
