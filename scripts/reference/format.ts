@@ -1,4 +1,5 @@
 /** Markdown building blocks for the generated reference. */
+import { capitalized } from "../../src/jobs/results/presentation.ts";
 
 export const code = (text: string) => `\`${text}\``;
 
@@ -11,10 +12,8 @@ function prose(text: string): string {
 
 /** Turns a help phrase into a sentence. */
 export function sentence(text: string): string {
-	return prose(text.replace(/^[a-z]+(?=(?:-[a-z]+)*[ ,]|$)/, capitalize).replace(/(?<=[^.])$/, "."));
+	return prose(text.replace(/^[a-z]+(?=(?:-[a-z]+)*[ ,]|$)/, capitalized).replace(/(?<=[^.])$/, "."));
 }
-
-const capitalize = (word: string) => word.charAt(0).toUpperCase() + word.slice(1);
 
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
 	const line = (cells: readonly string[]) =>
