@@ -16,13 +16,18 @@ export interface Dataset<Values extends Floats = Float32Array> {
 	readonly keys?: readonly string[];
 	/** One uniform secret number per row, which the train/test split has drawn for participation cycles. */
 	readonly lots?: Uint32Array;
+	/**
+	 * Present if the schema names a person. Rows are then grouped by person: person p has the rows from
+	 * `personStarts[p]` up to `personStarts[p + 1]`, at least one, and the last entry is `rows`.
+	 */
+	readonly personStarts?: Uint32Array;
 }
 
 /** Records in the codes of features/featureEncoder.ts, at the precision that statistics need. */
 export type CodedRecords = Dataset<Float64Array>;
 
 /**
- * Returns the rows at `indices`, in that order and at the same precision.
+ * Returns the rows at `indices`, in that order and at the same precision. The result is not grouped by person.
  * @param indices each in [0, rows)
  * @param allocate the buffer constructor
  */
@@ -43,9 +48,9 @@ export function gather<Values extends Floats>(
 		features.set(dataset.features.subarray(index * width, (index + 1) * width), position * width);
 		labels[position] = dataset.labels[index]!;
 	}
-	const { keys, lots } = dataset;
+	const { keys, lots, personStarts: _, ...rest } = dataset;
 	return {
-		...dataset,
+		...rest,
 		features,
 		labels,
 		rows: indices.length,

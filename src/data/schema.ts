@@ -70,6 +70,13 @@ export const datasetSchemaShape = z
 			.describe(
 				"Column, or list of columns, that identifies each record consistently across organizations. A key is never a feature or part of a model.",
 			),
+		person: z
+			.string()
+			.min(1)
+			.optional()
+			.describe(
+				"Column that identifies the person a row belongs to. Differential privacy then protects all rows of a person together. It is never a feature, and it may also be the key.",
+			),
 		ignore: z
 			.array(normalizedText)
 			.min(1)

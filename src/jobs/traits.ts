@@ -2,6 +2,7 @@
 
 import type { Safeguard } from "../audit/safeguards.ts";
 import type { KeyForms, SingleKeyForms } from "../data/keys/keyForms.ts";
+import type { PersonBounds } from "./keys/privacyUnit.ts";
 import type { SelectionChoice } from "./keys/selectionChoice.ts";
 import type { Specification } from "./specification.ts";
 
@@ -105,6 +106,10 @@ export interface PrivacyGuarantee {
 	readonly delta: number;
 	/** With adaptive noise, the epsilon of the privacy filter that bounds the updates and is reported for them. */
 	readonly filterEpsilon?: number;
+	/** Present if the unit of privacy is the person. */
+	readonly person?: PersonBounds | undefined;
+	/** Whether the unit of privacy is an organization's whole contribution, which includes every person in it. */
+	readonly coversOrganization?: boolean;
 }
 
 /** A trained model. It is opaque here: the technique that supplies it has a typed accessor in its own folder. */
