@@ -29,6 +29,7 @@ const AUDIENCES = {
 
 const UNITS = {
 	record: "per record, over the whole job",
+	person: "per person, over the whole job",
 	organization: "per organization, over the whole job",
 	aligned_record:
 		"per record at one organization, over the whole job (against a blank record; between two real records, twice the epsilon and a larger delta; presence is not hidden)",

@@ -36,7 +36,7 @@ export type StatedPrivacy =
 			readonly mechanism?: "distributed_gaussian" | "site_gaussian";
 			readonly epsilon: number;
 			readonly delta: number;
-			readonly unit?: "record" | "client";
+			readonly unit?: "record" | "person" | "client" | undefined;
 	  };
 
 /** The protection of whatever a job's privacy mechanism covers. */
@@ -47,7 +47,7 @@ export function protectionOf(privacy: StatedPrivacy): Protection {
 		kind: "differential_privacy",
 		epsilon,
 		delta,
-		unit: unit === "client" ? "organization" : "record",
+		unit: unit === "client" ? "organization" : (unit ?? "record"),
 	};
 }
 

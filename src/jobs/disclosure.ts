@@ -21,8 +21,11 @@ export type Protection =
 			 */
 			readonly epsilon: number;
 			readonly delta: number;
-			/** `aligned_record`: one organization's values of a record that all participants know it to hold. */
-			readonly unit: "record" | "organization" | "aligned_record";
+			/**
+			 * `person`: all rows of one person. `aligned_record`: one organization's values of a record that all
+			 * participants know it to hold.
+			 */
+			readonly unit: "record" | "person" | "organization" | "aligned_record";
 	  }
 	/** No noise. With `minimumRecords`, the item is withheld for groups of fewer records. */
 	| { readonly kind: "exact"; readonly minimumRecords?: number }
