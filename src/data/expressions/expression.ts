@@ -1,0 +1,57 @@
+/** A checked expression, as plain JSON. README.md defines each operator. */
+
+/** The type of a category. A value is an index in `values`, or -1 if it is unlisted. */
+export interface CategoryType {
+	readonly kind: "category";
+	readonly values: readonly string[];
+	/** Present if no value is ever unlisted, as with bins. */
+	readonly complete?: true;
+	/** Entries that an unlisted value may spell, because its own column does not list them. */
+	readonly ambiguous?: readonly string[];
+}
+
+/** The type of a column or a result. A feature column of a schema is one. */
+export type ValueType = { readonly kind: "number" | "date" | "yes-no" } | CategoryType;
+
+export type Operator =
+	| "add"
+	| "subtract"
+	| "multiply"
+	| "divide"
+	| "remainder"
+	| "power"
+	| "abs"
+	| "floor"
+	| "sqrt"
+	| "exp"
+	| "ln"
+	| "log10"
+	| "log2"
+	| "equal"
+	| "less"
+	| "and"
+	| "or"
+	| "isNull"
+	| "if";
+
+/** A node of the tree. `args` are the positions of its operands, which are earlier steps. */
+export type Step =
+	| { readonly op: "column"; readonly name: string }
+	| { readonly op: "constant"; readonly value: number | null }
+	| { readonly op: "lookup"; readonly args: readonly [number]; readonly table: readonly (number | null)[] }
+	| { readonly op: Operator; readonly args: readonly number[] };
+
+export interface Expression {
+	/** The canonical text. Checking it against the same columns gives an equal expression. */
+	readonly text: string;
+	readonly type: ValueType;
+	/** Names of the columns that the expression reads, in order of first use. */
+	readonly columns: readonly string[];
+	/** The tree, operands first, with equal subtrees stored once. The last step is the result. */
+	readonly steps: readonly Step[];
+}
+
+/** Returns the text that approvers read. */
+export function expressionText(expression: Expression): string {
+	return expression.text;
+}
