@@ -10,6 +10,11 @@ export interface Batch {
 	readonly features: Float32Array;
 	readonly labels: Float32Array;
 	readonly rows: number;
+	/**
+	 * If present, an example is a person instead of a row, for clipping and evaluation. Person p has the rows from
+	 * `personStarts[p]` up to `personStarts[p + 1]`, at least one, and the last entry is `rows`.
+	 */
+	readonly personStarts?: Uint32Array;
 }
 
 /**

@@ -165,8 +165,8 @@ export function selectionContradiction(
 	if (choice.strategy === "power_of_choice" && choice.candidates < choice.size)
 		return "selection.candidates must not be below selection.size";
 	if (reportsLosses(choice)) {
-		if (privacy.mechanism !== "distributed_gaussian" || privacy.unit !== "record")
-			return `selection.strategy ${choice.strategy} needs privacy.mechanism distributed_gaussian with unit record, because loss reports are charged to the test set's budget.`;
+		if (privacy.mechanism !== "distributed_gaussian" || privacy.unit === "client")
+			return `selection.strategy ${choice.strategy} needs privacy.mechanism distributed_gaussian with unit record or person, because loss reports are charged to the test set's budget.`;
 		if (privacy.noiseSchedule === "adaptive")
 			return `selection.strategy ${choice.strategy} cannot be combined with privacy.noiseSchedule adaptive, because both spend the test set's budget.`;
 		if ((other.robustness?.mode ?? "none") !== "none" || other.personalization !== undefined)

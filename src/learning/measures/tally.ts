@@ -8,6 +8,8 @@
  * its squared norm is 1 or 2. No record adds to the same sum twice. Its squared L2 norm is therefore at most
  * the total of the sections' `touched`, whatever the model predicts. Rounding its terms down to a grid only
  * shortens them.
+ *
+ * A person adds the mean of their records' vectors, which is no longer than the longest of them.
  */
 import { distanceAt } from "./distance.ts";
 import { type Predictions, predictedClass, probabilityOf } from "./predictions.ts";
@@ -34,6 +36,8 @@ export interface TalliedRecords {
 	readonly groups?: ArrayLike<number> | undefined;
 	/** The index of the participant that holds the records, or -1 for none. */
 	readonly site?: number | undefined;
+	/** If present, each person counts once, with the mean of their rows. See `Dataset.personStarts`. */
+	readonly personStarts?: Uint32Array | undefined;
 }
 
 const CALIBRATION_BINS = 10;
@@ -67,17 +71,19 @@ type Section = keyof ReturnType<typeof sectionsOf>;
 
 export class Tally {
 	readonly shape: TallyShape;
-	/** In records. */
+	/** In records, or in persons. */
 	readonly sums: Float64Array;
-	/** Bound on the squared L2 norm of what one record adds. */
+	/** Bound on the squared L2 norm of what one record or person adds. */
 	readonly squaredSensitivity: number;
-	/** Bound on the number of sums that one record adds to. */
+	/** Bound on the number of sums that one record adds to. A person may add to that many for each row. */
 	readonly sumsTouched: number;
 	readonly #sections = {} as Record<Section, { readonly first: number; readonly shares: number }>;
 	readonly #firstScore: number;
 	readonly #ranked: readonly number[];
 	readonly #negativeWeight: number;
 	readonly #steps: number | undefined;
+	/** The sums of the person whose rows are being added, by index. */
+	#ofPerson: Map<number, number> | undefined;
 
 	/**
 	 * @param steps a power of two; terms are rounded down to multiples of 1 / steps, so sums are exact in any
@@ -101,9 +107,26 @@ export class Tally {
 	}
 
 	/** Never throws because of a prediction, since an error would leak information about a record. */
-	add({ predictions, reference, groups, site = -1 }: TalliedRecords): void {
+	add(records: TalliedRecords): void {
+		const { personStarts, predictions } = records;
+		if (personStarts === undefined) this.#addRows(records, 0, predictions.labels.length);
+		else
+			for (let person = 1; person < personStarts.length; person++)
+				this.#addPerson(records, personStarts[person - 1]!, personStarts[person]!);
+	}
+
+	/** The mean is rounded once. Rounding each row's part of it would erase a person with many rows. */
+	#addPerson(records: TalliedRecords, start: number, end: number): void {
+		const own = new Map<number, number>();
+		this.#ofPerson = own;
+		this.#addRows(records, start, end);
+		this.#ofPerson = undefined;
+		for (const [at, sum] of own) this.#addTerm(at, this.#onGrid(sum / (end - start)));
+	}
+
+	#addRows({ predictions, reference, groups, site = -1 }: TalliedRecords, start: number, end: number): void {
 		const { classes, labels } = predictions;
-		for (let row = 0; row < labels.length; row++) {
+		for (let row = start; row < end; row++) {
 			const outcome = classes === 0 ? this.#addValue(predictions, row) : this.#addClass(predictions, row);
 			const placeOf = (group: number) => (classes === 2 ? 2 * group + labels[row]! : group);
 			this.#addShare("outcomes", placeOf(0), outcome);
@@ -164,7 +187,7 @@ export class Tally {
 		for (const [i, ranked] of this.#ranked.entries()) {
 			const first = this.#firstScore + (2 * i + Number(ranked !== label)) * scoreBins;
 			const at = first + scoreBin(probabilityOf(predictions, row, ranked), classes, scoreBins);
-			this.sums[at]! += ranked === label ? 1 : this.#onGrid(this.#negativeWeight);
+			this.#addTerm(at, ranked === label ? 1 : this.#onGrid(this.#negativeWeight));
 		}
 		return Number(answer === label);
 	}
@@ -178,9 +201,14 @@ export class Tally {
 		if (!(place >= 0 && place < shares)) return;
 		const v = value < 1 ? this.#onGrid(Math.max(0, value)) : 1;
 		const at = first + SUMS_A_SHARE * place;
-		this.sums[at]! += v;
-		this.sums[at + 1]! += 1 - v;
-		this.sums[at + 2]! += this.#onGrid(v * (1 - v));
+		this.#addTerm(at, v);
+		this.#addTerm(at + 1, 1 - v);
+		this.#addTerm(at + 2, this.#onGrid(v * (1 - v)));
+	}
+
+	#addTerm(at: number, term: number): void {
+		if (this.#ofPerson === undefined) this.sums[at]! += term;
+		else this.#ofPerson.set(at, (this.#ofPerson.get(at) ?? 0) + term);
 	}
 
 	#onGrid(term: number): number {

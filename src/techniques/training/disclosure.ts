@@ -15,6 +15,7 @@ import {
 import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
+import { clipsExamples } from "./job/privacyChoice.ts";
 import { appendsSums, usesAllRecords } from "./job/statisticsChoice.ts";
 import { validatesInputs, weighsAlike } from "./robustness/robustnessChoice.ts";
 
@@ -167,7 +168,7 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 	const { privacy, model, personalization, robustness, training } = spec;
 	const isExact = privacy.mechanism === "none";
 	const isTrainer = model.kind === "trainer";
-	const clips = privacy.mechanism !== "none" && privacy.unit === "record";
+	const clips = clipsExamples(privacy);
 	const hasRule = robustness?.mode === "clear" || robustness?.mode === "secret_sharing";
 	const chargesEachDraw = hasRule || validatesInputs(spec);
 	return [

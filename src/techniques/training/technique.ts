@@ -23,6 +23,7 @@ import { type JobSpec, jobSpecSchema } from "./job/jobSchema.ts";
 import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
 import { requireTokens } from "./job/modelChoice.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
+import { personBounds } from "./job/privacyChoice.ts";
 import { requireNoRetiredOptions, withoutRetiredOptions } from "./job/retiredOptions.ts";
 import { startingModelOf } from "./job/startingModel.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
@@ -124,7 +125,15 @@ function privacyGuaranteeOf({ privacy }: ResolvedJobSpec): PrivacyGuarantee | un
 	if (privacy.mechanism === "none") return undefined;
 	const { mechanism, epsilon, delta } = privacy;
 	const adaptive = mechanism === "distributed_gaussian" && privacy.noiseSchedule === "adaptive";
-	return { mechanism, epsilon, delta, ...(adaptive ? { filterEpsilon: epsilon } : {}) };
+	const person = personBounds(privacy);
+	return {
+		mechanism,
+		epsilon,
+		delta,
+		...(adaptive && { filterEpsilon: epsilon }),
+		...(person && { person }),
+		...(privacy.unit === "client" && { coversOrganization: true }),
+	};
 }
 
 /** Returns the part of the plan that all schedules share. */
@@ -204,6 +213,7 @@ function mechanismOf(
 					samplingRate: privacy.samplingRate,
 					clippingNorm: privacy.clippingNorm,
 					privacyUnit: privacy.unit,
+					...personBounds(privacy),
 				}),
 	};
 }

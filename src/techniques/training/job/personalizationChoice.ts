@@ -3,7 +3,7 @@
  * are trained, stored and evaluated only at their own organization.
  */
 import { z } from "zod";
-import type { PrivacyChoice } from "./privacyChoice.ts";
+import { clipsExamples, type PrivacyChoice } from "./privacyChoice.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
 /** Clusters are aggregated side by side, so each costs a whole vector. */
@@ -136,7 +136,7 @@ export function personalizationContradiction(
 ): string | undefined {
 	const { method } = personalization;
 	const prefix = `personalization.method ${method}`;
-	const protectsRecords = privacy.mechanism !== "none" && privacy.unit === "record";
+	const protectsRecords = clipsExamples(privacy);
 	const inShares = privacy.mechanism === "distributed_gaussian";
 	switch (method) {
 		case "fine_tuning":

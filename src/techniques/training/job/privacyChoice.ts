@@ -1,5 +1,12 @@
 /** The `privacy` section of a training job, and the rules between its keys. */
 import { z } from "zod";
+import {
+	type PersonBounds,
+	personBoundsOf,
+	type UnitChoice,
+	unitContradiction,
+	unitKeys,
+} from "../../../jobs/keys/privacyUnit.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
 const epsilon = z
@@ -14,6 +21,19 @@ const delta = z
 	.describe("The delta of the guarantee. Keep it well below 1 / the number of protected units.");
 const norm = z.number().positive().max(1e6);
 const samplingRate = z.number().positive().max(1);
+
+/**
+ * More rows cost no privacy and steady a person's mean gradient, but with diminishing returns, while time and memory
+ * grow in proportion. A power of two needs no padding.
+ */
+const DEFAULT_ROWS_PER_PERSON = 8;
+
+const personKeys = {
+	rowsPerPerson: unitKeys.rowsPerPerson.describe(
+		`With \`unit: person\`, the maximum number of a sampled person's rows whose gradients are averaged. They are drawn anew in each step. More rows cost time, not privacy; ${DEFAULT_ROWS_PER_PERSON} by default.`,
+	),
+	sitesPerPerson: unitKeys.sitesPerPerson,
+};
 
 const distributedGaussianSchema = z.strictObject({
 	mechanism: z
@@ -30,14 +50,17 @@ const distributedGaussianSchema = z.strictObject({
 	epsilon,
 	delta,
 	unit: z
-		.enum(["record", "client"])
+		.enum(["record", "client", "person"])
 		.default("record")
 		.describe(
-			"The unit of privacy. `record` protects each record, and `client` protects each organization's whole contribution to the job.",
+			"The unit of privacy. `record` protects each record, `person` all rows of a person together, and `client` each organization's whole contribution to the job.",
 		),
+	...personKeys,
 	clippingNorm: norm
 		.default(1)
-		.describe("The L2 bound on one record's gradient or, with `unit: client`, on one organization's update."),
+		.describe(
+			"The L2 bound on one record's gradient, one person's mean gradient or, with `unit: client`, one organization's update.",
+		),
 	clipping: z
 		.enum(["flat", "per_layer", "automatic", "adaptive"])
 		.default("flat")
@@ -61,7 +84,7 @@ const distributedGaussianSchema = z.strictObject({
 	samplingRate: samplingRate
 		.optional()
 		.describe(
-			"The probability that each record is sampled in a round. Not allowed with `unit: client` or correlated noise.",
+			"The probability that each record (or person) is sampled in a round. Not allowed with `unit: client` or correlated noise.",
 		),
 	noiseSchedule: z
 		.enum(["constant", "linear", "geometric", "adaptive"])
@@ -111,15 +134,25 @@ const siteGaussianSchema = z.strictObject({
 		.describe("An optional assertion. It must be false with `site_gaussian`."),
 	epsilon,
 	delta,
-	unit: z.literal("record").default("record").describe("The unit of privacy, which is always one record."),
-	clippingNorm: norm.default(1).describe("The L2 bound on one record's gradient."),
+	unit: z
+		.enum(["record", "person"])
+		.default("record")
+		.describe(
+			"The unit of privacy. `record` protects each record, and `person` all rows of a person together.",
+		),
+	...personKeys,
+	clippingNorm: norm
+		.default(1)
+		.describe("The L2 bound on one record's gradient, or on one person's mean gradient."),
 	clipping: z
 		.enum(["flat", "per_layer", "automatic"])
 		.default("flat")
 		.describe(
 			"`flat` clips to one norm. `per_layer` divides `clippingNorm` among the layers. `automatic` scales every gradient to the norm.",
 		),
-	samplingRate: samplingRate.describe("The probability that each record is sampled in a DP-SGD step."),
+	samplingRate: samplingRate.describe(
+		"The probability that each record (or person) is sampled in a DP-SGD step.",
+	),
 });
 
 export const privacySchema = z.discriminatedUnion("mechanism", [
@@ -132,6 +165,18 @@ export const privacySchema = z.discriminatedUnion("mechanism", [
 
 export type PrivacyChoice = z.infer<typeof privacySchema>;
 export type SharedNoise = z.infer<typeof distributedGaussianSchema>;
+
+/** Returns the bounds on a person's contribution, or undefined if the unit of privacy is not the person. */
+export function personBounds(
+	privacy: UnitChoice & { readonly mechanism?: string },
+): PersonBounds | undefined {
+	return personBoundsOf(privacy, DEFAULT_ROWS_PER_PERSON);
+}
+
+/** Whether a job clips the gradient of each example, which is a record or a person. */
+export function clipsExamples(privacy: PrivacyChoice): boolean {
+	return privacy.mechanism !== "none" && privacy.unit !== "client";
+}
 
 /** A larger ratio would leave the adaptive schedule no real choice. */
 const MAX_ADAPTIVE_RATIO = 0.9;
@@ -158,9 +203,9 @@ export function contradiction(privacy: PrivacyChoice, training: TrainingKeys): s
 				return "privacy.mechanism site_gaussian needs training.algorithm fedavg. For fedsgd, use distributed_gaussian.";
 			if (privacy.server_side === true)
 				return "privacy.server_side true contradicts site_gaussian, where each participant adds all the noise itself. Use distributed_gaussian.";
-			return undefined;
+			return unitContradiction(privacy);
 		case "distributed_gaussian":
-			return contradictionInShares(privacy, training);
+			return unitContradiction(privacy) ?? contradictionInShares(privacy, training);
 	}
 }
 
@@ -175,7 +220,9 @@ function contradictionInShares(privacy: SharedNoise, training: TrainingKeys): st
 	if (noiseSchedule !== "constant" && privacy.noiseRatio === undefined)
 		return `privacy.noiseSchedule ${noiseSchedule} needs privacy.noiseRatio`;
 	if (noiseSchedule === "adaptive" && unit === "client")
-		return "privacy.noiseSchedule adaptive needs privacy.unit record";
+		return "privacy.noiseSchedule adaptive needs privacy.unit record or person";
+	if (noiseSchedule === "adaptive" && (privacy.sitesPerPerson ?? 1) > 1)
+		return "privacy.noiseSchedule adaptive may spend all of epsilon on training, but with privacy.sitesPerPerson above 1 the evaluation needs part of it. Use another schedule.";
 	if (correlation === "none" && (privacy.minimumSeparation ?? privacy.bands) !== undefined)
 		return "privacy.minimumSeparation and bands require privacy.correlation tree or banded.";
 	return unit === "client" ? clientContradiction(privacy, training) : recordContradiction(privacy, training);
@@ -187,20 +234,21 @@ function clientContradiction(privacy: SharedNoise, training: TrainingKeys): stri
 	if (training.expectedBatch !== undefined)
 		return "training.expectedBatch does not apply to privacy.unit client, where sums are divided by the number of organizations. Remove it.";
 	if (privacy.correlation !== "none")
-		return "privacy.correlation needs privacy.unit record, because an organization takes part in every round.";
+		return "privacy.correlation needs privacy.unit record or person, because an organization takes part in every round.";
 	if (privacy.clipping === "per_layer" || privacy.clipping === "automatic")
 		return `privacy.clipping ${privacy.clipping} applies to per-record gradients. With privacy.unit client, use flat or adaptive.`;
 	return undefined;
 }
 
 function recordContradiction(privacy: SharedNoise, training: TrainingKeys): string | undefined {
+	const { unit } = privacy;
 	if (training.algorithm !== "fedsgd")
-		return "Record-level distributed_gaussian clips each record's gradient, so it needs training.algorithm fedsgd. For local epochs, use site_gaussian or privacy.unit client.";
+		return `${unit === "person" ? "Person" : "Record"}-level distributed_gaussian clips each ${unit}'s gradient, so it needs training.algorithm fedsgd. For local epochs, use site_gaussian or privacy.unit client.`;
 	if (training.expectedBatch === undefined)
-		return "training.expectedBatch is required with distributed_gaussian. Set it to a public estimate of samplingRate x all records.";
+		return `training.expectedBatch is required with distributed_gaussian. Set it to a public estimate of samplingRate x all ${unit}s.`;
 	if (privacy.correlation === "none")
 		return privacy.samplingRate === undefined
-			? "privacy.samplingRate is required with distributed_gaussian. Set it to the probability that a record is sampled in a round."
+			? `privacy.samplingRate is required with distributed_gaussian. Set it to the probability that a ${unit} is sampled in a round.`
 			: adaptiveContradiction(privacy, training);
 	if (privacy.samplingRate !== undefined)
 		return "privacy.samplingRate cannot be combined with privacy.correlation, which uses each record once every minimumSeparation rounds and claims no amplification by sampling.";
@@ -226,7 +274,7 @@ function adaptiveContradiction(privacy: SharedNoise, training: TrainingKeys): st
 	return undefined;
 }
 
-/** Returns the expected fraction of a participant's records that one round uses. */
+/** Returns the expected fraction of a participant's records (or persons) that one round uses. */
 export function recordRate(privacy: Exclude<PrivacyChoice, { mechanism: "none" }>): number {
 	if (privacy.mechanism === "site_gaussian") return privacy.samplingRate;
 	return privacy.samplingRate ?? 1 / (privacy.minimumSeparation ?? 1);

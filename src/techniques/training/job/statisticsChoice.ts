@@ -65,7 +65,7 @@ function plainSums(spec: JobSpec): Need[] {
 		],
 		[training.algorithm === "fedsgd", "training.algorithm fedsgd"],
 		[compression === undefined, "a job without compression"],
-		[isExact || privacy.unit === "record", "privacy.unit record"],
+		[isExact || privacy.unit !== "client", "privacy.unit record or person"],
 		[isExact || privacy.clipping !== "adaptive", "a privacy.clipping other than adaptive"],
 		[!isExact || robustnessOf(spec)?.mode === "none", "robustness.mode none in a job without noise"],
 	];

@@ -91,7 +91,7 @@ export const trainingSchema = z.strictObject({
 		.max(1e9)
 		.optional()
 		.describe(
-			"For `fedsgd` with privacy, the public number that the summed gradients are divided by. Use about `samplingRate` x the records of one round's contributors. It must exceed what any one participant samples, judged by its public size; a larger participant sits out.",
+			"For `fedsgd` with privacy, the public number that the summed gradients are divided by. Use about `samplingRate` x the records (or persons) of one round's contributors. It must exceed what any one participant samples, judged by its public size; a larger participant sits out.",
 		),
 	evaluateEveryRounds: z
 		.int()

@@ -280,7 +280,7 @@ export class LocalTrainer {
 		const { correlation, whole: layout } = this.#plan;
 		const { privacy } = this.#spec;
 		const { own } = site;
-		if (privacy.mechanism === "distributed_gaussian" && privacy.unit === "record") {
+		if (privacy.mechanism === "distributed_gaussian" && privacy.unit !== "client") {
 			const rest = { own, weights: new Float64Array(layout.weights) };
 			const update = await recordUpdate(site, privacy, state, round, this.#slots);
 			if (correlation === undefined) return { ...INDEPENDENT, ...rest, update };

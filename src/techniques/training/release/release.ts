@@ -113,7 +113,7 @@ function releasedValues(
 
 /** Returns the expected batch size or the number of survivors. The divisor never depends on records. */
 function publicDivisor({ privacy, training }: ResolvedJobSpec, survivors: number): number {
-	const perRecord = privacy.mechanism === "distributed_gaussian" && privacy.unit === "record";
+	const perRecord = privacy.mechanism === "distributed_gaussian" && privacy.unit !== "client";
 	return perRecord ? (training.expectedBatch ?? 1) : survivors;
 }
 

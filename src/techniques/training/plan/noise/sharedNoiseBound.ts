@@ -7,6 +7,7 @@ import { AlthingError } from "../../../../../crypto/error.ts";
 import { isModulusBits } from "../../../../../crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "../../../../../crypto/masking/signProjection.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
+import { clipsExamples } from "../../job/privacyChoice.ts";
 import { maxSampleSize } from "../recordReach.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
 
@@ -33,9 +34,8 @@ export function sharedNoiseBound(
 	{ privacy, training }: Pick<ResolvedJobSpec, "privacy" | "training">,
 	{ encoding, layout, noise }: Pick<TrainingPlan, "encoding" | "layout" | "noise">,
 ): number {
-	const isRecord = "unit" in privacy && privacy.unit === "record";
 	// One participant may hold all of a round's records.
-	const units = isRecord ? maxSampleSize(training.expectedBatch ?? 0) : 1;
+	const units = clipsExamples(privacy) ? maxSampleSize(training.expectedBatch ?? 0) : 1;
 	const deviation = Math.max(...noise.map(({ parameterSigma }) => parameterSigma));
 	const root = Math.sqrt(layout.update);
 	return CERTAINTY * (units * encoding.sensitivity + root + deviation * (root + SHARE_TAIL));
