@@ -3,9 +3,10 @@
  * default would change the hash of jobs that were signed without them.
  */
 import { z } from "zod";
+import { MAX_SITES } from "../../privacy/accounting/events.ts";
 
 export const MAX_ROWS_PER_PERSON = 1024;
-export const MAX_SITES_PER_PERSON = 16;
+export const MAX_SITES_PER_PERSON = MAX_SITES;
 
 export const privacyUnit = z
 	.enum(["record", "person"])

@@ -3,7 +3,7 @@
  * more noise.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { gaussian, type PrivacyEvent, poissonSampled, selfComposed } from "./events.ts";
+import { binomialGaussian, type PrivacyEvent, selfComposed } from "./events.ts";
 import { gaussianNoiseMultiplier } from "./gaussian.ts";
 import { decreasingRoot } from "./numerics/root.ts";
 import { pldEpsilon } from "./pld/index.ts";
@@ -18,6 +18,8 @@ export interface RoundsPlan {
 	readonly samplingProbability: number;
 	/** Number of rounds, an integer >= 1. */
 	readonly steps: number;
+	/** The maximum number of participants that add the same person to a round's sum. Defaults to 1. */
+	readonly sites?: number | undefined;
 }
 
 export interface CalibrationTarget {
@@ -47,10 +49,13 @@ const ACCEPTED = 5e-5;
  */
 const SIGNIFICANT_DIGITS = 9;
 
-/** Returns the event that one round is charged as. */
-export function roundEvent(samplingProbability: number, noiseMultiplier: number): PrivacyEvent {
-	const event = gaussian(noiseMultiplier);
-	return samplingProbability === 1 ? event : poissonSampled(samplingProbability, event);
+/**
+ * Returns the event that one round is charged as.
+ * @param noiseMultiplier relative to the sensitivity at one participant
+ * @param sites as in {@link RoundsPlan}
+ */
+export function roundEvent(samplingProbability: number, noiseMultiplier: number, sites = 1): PrivacyEvent {
+	return binomialGaussian(sites, samplingProbability, noiseMultiplier);
 }
 
 /**
@@ -60,7 +65,7 @@ export function roundEvent(samplingProbability: number, noiseMultiplier: number)
  *   `privacy.unreachable_target` if a multiplier of 1e6 is not enough
  */
 export function calibrateNoiseMultiplier(plan: RoundsPlan): number {
-	const { epsilon, delta, samplingProbability, steps } = plan;
+	const { epsilon, delta, samplingProbability, steps, sites = 1 } = plan;
 	if (!Number.isSafeInteger(steps) || steps < 1) {
 		throw new AlthingError(
 			"privacy.bad_target",
@@ -70,13 +75,13 @@ export function calibrateNoiseMultiplier(plan: RoundsPlan): number {
 	requireTarget(epsilon, delta);
 	// Central limit approximation: mu^2 = q^2 steps (e^(1/z^2) - 1) (Dong, Roth, Su 2022).
 	const mu = 1 / gaussianNoiseMultiplier(epsilon, delta);
-	const share = mu / samplingProbability;
+	const share = mu / (sites * samplingProbability);
 	const guess = 1 / Math.sqrt(Math.log1p((share * share) / steps));
 	return calibrate({
 		epsilon,
 		delta,
 		guess,
-		eventOf: (multiplier) => selfComposed(roundEvent(samplingProbability, multiplier), steps),
+		eventOf: (multiplier) => selfComposed(roundEvent(samplingProbability, multiplier, sites), steps),
 	});
 }
 

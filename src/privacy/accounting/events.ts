@@ -110,6 +110,23 @@ export interface PoissonSampledEvent {
 	readonly event: MechanismEvent;
 }
 
+/** The maximum `sites` of an event. The accountants' work is proportional to it. */
+export const MAX_SITES = 16;
+
+/**
+ * Gaussian noise on a sum to which one person contributes at up to `sites` participants. Each of them samples
+ * the person secretly and independently, so the sensitivity is Binomial(sites, samplingProbability).
+ */
+export interface BinomialGaussianEvent {
+	readonly kind: "binomialGaussian";
+	/** An integer from 2 to {@link MAX_SITES}. */
+	readonly sites: number;
+	/** In (0, 1). */
+	readonly samplingProbability: number;
+	/** Relative to the L2 sensitivity at one participant. */
+	readonly noiseMultiplier: number;
+}
+
 /** `event` run `count` times. */
 export interface SelfComposedEvent {
 	readonly kind: "selfComposed";
@@ -139,6 +156,7 @@ export interface RepeatAndSelectEvent {
 export type PrivacyEvent =
 	| MechanismEvent
 	| PoissonSampledEvent
+	| BinomialGaussianEvent
 	| SelfComposedEvent
 	| ComposedEvent
 	| RepeatAndSelectEvent;
@@ -177,6 +195,12 @@ export const privacyEventSchema: z.ZodType<PrivacyEvent> = z.lazy(() =>
 			kind: z.literal("poissonSampled"),
 			samplingProbability: z.number().gt(0).lte(1),
 			event: z.discriminatedUnion("kind", mechanismSchemas),
+		}),
+		z.strictObject({
+			kind: z.literal("binomialGaussian"),
+			sites: z.int().min(2).max(MAX_SITES),
+			samplingProbability: z.number().gt(0).lt(1),
+			noiseMultiplier: positive,
 		}),
 		z.strictObject({
 			kind: z.literal("selfComposed"),
@@ -237,6 +261,31 @@ export function poissonSampled(samplingProbability: number, event: MechanismEven
 		);
 	}
 	return { kind: "poissonSampled", samplingProbability, event };
+}
+
+/**
+ * Creates the event of one noisy sum over Poisson samples at several participants, in its simplest form: one
+ * site gives a subsampled Gaussian, and no sampling gives a Gaussian with `sites` times the sensitivity.
+ * @param sites the maximum number of participants that hold the same person, from 1 to {@link MAX_SITES}
+ * @param samplingProbability in (0, 1]
+ * @param noiseMultiplier relative to the L2 sensitivity at one participant
+ * @throws AlthingError `privacy.bad_event` for a parameter out of range
+ */
+export function binomialGaussian(
+	sites: number,
+	samplingProbability: number,
+	noiseMultiplier: number,
+): PrivacyEvent {
+	if (!(Number.isInteger(sites) && sites >= 1 && sites <= MAX_SITES)) {
+		throw new AlthingError(
+			"privacy.bad_event",
+			`The number of participants per person must be an integer from 1 to ${MAX_SITES}, not ${sites}.`,
+			{ sites },
+		);
+	}
+	if (samplingProbability === 1) return gaussian(noiseMultiplier / sites);
+	if (sites === 1) return poissonSampled(samplingProbability, gaussian(noiseMultiplier));
+	return checkedEvent({ kind: "binomialGaussian", sites, samplingProbability, noiseMultiplier });
 }
 
 /**

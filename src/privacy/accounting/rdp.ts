@@ -7,7 +7,8 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Adjacency } from "./adjacency.ts";
-import type { PoissonSampledEvent, PrivacyEvent } from "./events.ts";
+import type { BinomialGaussianEvent, PoissonSampledEvent, PrivacyEvent } from "./events.ts";
+import { binomialGaussianRdp } from "./rdp/binomialGaussian.ts";
 import { epsilonAtOrders, logDeltaAtOrders } from "./rdp/conversion.ts";
 import { mechanismRdp } from "./rdp/mechanisms.ts";
 import { poissonSampledRdp } from "./rdp/poissonSampling.ts";
@@ -52,6 +53,7 @@ export function rdpOf(event: PrivacyEvent, adjacency: Adjacency = "addRemove"): 
 export function curveOf(event: PrivacyEvent, adjacency: Adjacency, orders: readonly number[]): RdpCurve {
 	switch (event.kind) {
 		case "poissonSampled":
+		case "binomialGaussian":
 			return sampledCurve(event, adjacency, orders);
 		case "selfComposed": {
 			if (event.count === 0) return new Float64Array(orders.length);
@@ -79,8 +81,13 @@ export function curveOf(event: PrivacyEvent, adjacency: Adjacency, orders: reado
 const curveCache = new Map<string, RdpCurve>();
 const CURVE_CACHE_SIZE = 256;
 
-function sampledCurve(event: PoissonSampledEvent, adjacency: Adjacency, orders: readonly number[]): RdpCurve {
-	if (event.samplingProbability === 1) return curveOf(event.event, adjacency, orders);
+function sampledCurve(
+	event: PoissonSampledEvent | BinomialGaussianEvent,
+	adjacency: Adjacency,
+	orders: readonly number[],
+): RdpCurve {
+	if (event.kind === "poissonSampled" && event.samplingProbability === 1)
+		return curveOf(event.event, adjacency, orders);
 	if (adjacency === "replaceOne") {
 		throw new AlthingError(
 			"privacy.unsupported_event",
@@ -91,9 +98,11 @@ function sampledCurve(event: PoissonSampledEvent, adjacency: Adjacency, orders: 
 	const key = orders === RDP_ORDERS ? JSON.stringify(event) : undefined;
 	const known = key === undefined ? undefined : curveCache.get(key);
 	if (known !== undefined) return known.slice();
-	const curve = poissonSampledRdp(event.event, event.samplingProbability, orders).map(
-		(value) => value * ROUNDING,
-	);
+	const exact =
+		event.kind === "poissonSampled"
+			? poissonSampledRdp(event.event, event.samplingProbability, orders)
+			: binomialGaussianRdp(event, orders);
+	const curve = exact.map((value) => value * ROUNDING);
 	if (key !== undefined) {
 		if (curveCache.size >= CURVE_CACHE_SIZE) curveCache.delete(curveCache.keys().next().value!);
 		curveCache.set(key, curve.slice());

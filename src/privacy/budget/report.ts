@@ -37,6 +37,8 @@ export function mechanismOf(event: PrivacyEvent): string {
 	switch (event.kind) {
 		case "poissonSampled":
 			return `sampled ${mechanismOf(event.event)}`;
+		case "binomialGaussian":
+			return "sampled gaussian";
 		case "selfComposed":
 			return mechanismOf(event.event);
 		case "composed":

@@ -1,13 +1,15 @@
 /** Converts an event tree to its dominating pairs, under either adjacency. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Adjacency } from "../adjacency.ts";
-import type { MechanismEvent, PrivacyEvent } from "../events.ts";
+import type { BinomialGaussianEvent, MechanismEvent, PrivacyEvent } from "../events.ts";
 import { replacingOne } from "../replaceOne.ts";
 import type { RepeatedStep } from "./composition.ts";
 import { lossPairOf, replacedSampledGaussianPair } from "./lossPair.ts";
+import { binomialGaussianPair, replacedBinomialGaussianPair } from "./mixturePair.ts";
 
 interface CountedMechanism {
-	readonly event: MechanismEvent;
+	readonly event: MechanismEvent | BinomialGaussianEvent;
+	/** That of an enclosing `poissonSampled`, or 1. */
 	readonly samplingProbability: number;
 	count: number;
 }
@@ -89,6 +91,10 @@ function collect(event: PrivacyEvent, count: number, into: Map<string, CountedMe
 }
 
 function pairOf({ event, samplingProbability, count }: CountedMechanism, adjacency: Adjacency): RepeatedStep {
+	if (event.kind === "binomialGaussian") {
+		const sampled = (adjacency === "addRemove" ? binomialGaussianPair : replacedBinomialGaussianPair)(event);
+		return { components: [{ ...sampled, weight: 1 }], count };
+	}
 	// Randomized response protects a record's answer, not its participation, so sampling does not apply.
 	if (event.kind === "randomizedResponse" && samplingProbability < 1)
 		throw unsupported(`sampled ${event.kind}`);

@@ -39,9 +39,10 @@ const ranges = new Map<string, EpsilonOfCount>();
  */
 export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number | undefined {
 	const [only, ...others] = leavesOf(event, 1);
-	if (only?.event.kind !== "poissonSampled" || others.length > 0) return undefined;
-	const { event: noise, samplingProbability } = only.event;
-	if (noise.kind !== "gaussian" || !(delta > 0 && delta < 1)) return undefined;
+	if (only === undefined || others.length > 0 || !(delta > 0 && delta < 1)) return undefined;
+	const { event: step } = only;
+	const isSampledGaussian = step.kind === "poissonSampled" && step.event.kind === "gaussian";
+	if (!isSampledGaussian && step.kind !== "binomialGaussian") return undefined;
 	if (roundingOf(only.count) > MAX_ROUNDING_SHARE * delta) return undefined;
 	const counted = countedPairs(only, "addRemove");
 	if (counted.kind !== "pairs") return undefined;
@@ -50,7 +51,7 @@ export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number 
 	while (count < only.count) count *= RANGE_GROWTH;
 	// A job's delta shrinks slightly each round, by the slack of its samplers.
 	const leastDelta = 2 ** Math.floor(Math.log2(delta));
-	const key = `${samplingProbability}/${noise.noiseMultiplier}/${count}/${leastDelta}`;
+	const key = `${JSON.stringify(step)}/${count}/${leastDelta}`;
 	let range = ranges.get(key);
 	if (range === undefined) {
 		range = rangeOf({ ...counted.pairs[0]!, count }, leastDelta);

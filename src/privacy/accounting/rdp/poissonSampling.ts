@@ -17,12 +17,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { MechanismEvent } from "../events.ts";
 import { log1pExp, logExpm1, mechanismRdp } from "./mechanisms.ts";
-import { sampledGaussianMoment } from "./sampledGaussian.ts";
-
-/**
- * With less noise, the integral is slow and epsilon is in the hundreds, so the interpolated bound is used.
- */
-const MIN_INTEGRATED_MULTIPLIER = 0.1;
+import { MIN_INTEGRATED_MULTIPLIER, sampledGaussianMoment } from "./sampledGaussian.ts";
 
 /** log of the moments of the unsampled mechanism: l -> (l - 1) r(l), integer l >= 2. */
 export type LogMoment = (order: number) => number;

@@ -13,7 +13,18 @@ import { log1pExp, logBregman } from "./mechanisms.ts";
  * The integration range extends this many standard deviations beyond 0 and beyond the integrand's peak. The
  * omitted mass is below e^-72.
  */
-const TAIL = 12;
+export const TAIL = 12;
+
+/** With less noise, the integral is slow and epsilon is in the hundreds, so a simpler bound is used. */
+export const MIN_INTEGRATED_MULTIPLIER = 0.1;
+
+/**
+ * Returns the step of the trapezoidal rule, in standard deviations. In those units the strip has half-width pi
+ * s, so the relative error of the rule is below e^-39.
+ */
+export function integrationStep(noiseMultiplier: number): number {
+	return Math.min(0.4, noiseMultiplier / 2);
+}
 
 /**
  * log E_Q[((1-q) + q P/Q)^a] with Q = N(0, s^2), P = N(1, s^2).
@@ -27,8 +38,7 @@ export function sampledGaussianMoment(
 	order: number,
 ): number {
 	const s = noiseMultiplier;
-	// In units of s, the strip has half-width pi s, so the relative error of the rule is below e^-39.
-	const step = Math.min(0.4, s / 2);
+	const step = integrationStep(s);
 	const from = -TAIL;
 	const count = Math.ceil((order / s + 2 * TAIL) / step);
 	let largest = Number.NEGATIVE_INFINITY;
