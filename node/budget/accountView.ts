@@ -15,6 +15,7 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 	const account = ledger.account(id) as Account;
 	const { kind, parent, limits, composition, children, frozen, expiresAt, openedAt, period } = account;
 	const { epsilon, method, delegated } = ledger.spent(id);
+	const { byUnit, ...unit } = ledger.units(id);
 	const endsAt = periodEndsAt(account);
 	return {
 		account: id,
@@ -24,6 +25,9 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 		delta: limits.delta,
 		composition,
 		children,
+		...unit,
+		...(account.unit === undefined ? {} : { requiredUnit: account.unit }),
+		...(byUnit && { byUnit: byUnit.map((one) => ({ unit: one.unit, epsilon: finite(one.epsilon) })) }),
 		epsilonSpent: finite(epsilon),
 		method,
 		epsilonDelegated: delegated.epsilon,
@@ -64,6 +68,8 @@ export function budgetView(ledger: BudgetLedger, id: string, charges: readonly C
 			round: charge.round,
 			mechanism: mechanismOf(charge.event),
 			partition: charge.partition,
+			unit: charge.unit ?? "record",
+			...(charge.sitesPerPerson === undefined ? {} : { sitesPerPerson: charge.sitesPerPerson }),
 			state: charge.state,
 			...(charge.analyst === undefined ? {} : { analyst: charge.analyst }),
 			epsilonAfter: charge.epsilonAfter === undefined ? undefined : finite(charge.epsilonAfter),

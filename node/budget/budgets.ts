@@ -4,12 +4,14 @@
  */
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf, hasCode } from "../../crypto/error.ts";
+import { type UnitRule, unitRefusalByPolicy } from "../../src/jobs/keys/unitRules.ts";
 import { decimal } from "../../src/privacy/budget/account.ts";
 import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
 import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { entryOf, type LedgerEntry, type Stamp } from "../../src/privacy/budget/records.ts";
 import { type Stated, type TightQuery, tightAnswer } from "../../src/privacy/budget/statement.ts";
+import { type Protected, withUnit } from "../../src/privacy/budget/units.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { Journal } from "../store/index.ts";
 import { budgetEntry } from "./auditEntries.ts";
@@ -36,6 +38,8 @@ export interface BudgetsOptions {
 	readonly records: readonly Uint8Array[];
 	/** The limits for a new dataset's account. */
 	readonly defaults: { readonly epsilon: number; readonly delta: number };
+	/** The policy's rule for the unit of local releases. Jobs are checked when they are accepted. */
+	readonly policy?: UnitRule;
 	/**
 	 * Runs a tight accountant query off the event loop, sharing time fairly among callers. By default, queries
 	 * run inline.
@@ -59,6 +63,8 @@ export interface SplitRecords {
 	readonly sameAs?: string | undefined;
 	/** Whether the operator requested a separate budget, even if this name has shared one so far. */
 	readonly separate?: boolean | undefined;
+	/** Set if the dataset has a person column. Its account then refuses charges per record, for good. */
+	readonly unit?: "person" | undefined;
 }
 
 /** The default parent account of all datasets. */
@@ -118,7 +124,10 @@ export class Budgets {
 			? `${dataset.slice(0, MAX_NAME_CHARACTERS - OWN.length)}${OWN}`
 			: (shared ?? dataset);
 		if (this.ledger.account(wanted)?.kind !== "dataset") await this.#openNew(wanted);
-		const account = this.ledger.account(wanted)!.id;
+		const { id: account, unit } = this.ledger.account(wanted)!;
+		// The unit comes first, so that a crash cannot leave a dataset with persons in an account for records.
+		if (records?.unit !== undefined && unit === undefined)
+			await this.change({ type: "unit", account, unit: records.unit }, NODE);
 		if (records !== undefined) await this.#register(dataset, account, records);
 		return account;
 	}
@@ -302,14 +311,19 @@ export class Budgets {
 	/**
 	 * Charges and immediately finalizes a release that cannot be refunded, such as the answer to a local query.
 	 * @param id names the release; the charge IDs are `id/partition`
-	 * @throws AlthingError as {@link charge}
+	 * @param protects whom the release protects; by default, each record
+	 * @throws AlthingError `policy.unit`, or as {@link charge}
 	 */
 	async chargeForGood(
 		dataset: string,
 		id: string,
 		analyst: string,
 		costs: readonly Pick<ChargeRequest, "partition" | "event" | "extraDelta">[],
+		protects: Protected = {},
 	): Promise<void> {
+		const refusal = unitRefusalByPolicy(protects, this.#options.policy ?? {}, true);
+		if (refusal !== undefined)
+			throw new AlthingError(refusal.code, `Nothing was charged or released, because ${refusal.reason}.`);
 		const requests = costs.map(({ partition, event, extraDelta }) => ({
 			dataset,
 			partition,
@@ -321,7 +335,7 @@ export class Budgets {
 			extraDelta,
 			analyst,
 		}));
-		await this.charge(requests);
+		await this.charge(withUnit(requests, protects));
 		for (const { chargeId } of requests) await this.finalise(chargeId);
 	}
 

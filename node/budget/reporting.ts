@@ -37,6 +37,7 @@ export async function reportOf(
 		await budgets.answers(ledger.periodQueries(dataset));
 		totals.push({
 			dataset,
+			unit: ledger.units(dataset).unit,
 			epsilonSpent: finite(epsilon),
 			method,
 			epsilonPlanned: finite(ledger.epsilonIfPlanned(dataset)),

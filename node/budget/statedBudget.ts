@@ -63,6 +63,7 @@ export async function statedBudget(
 	const rule = { ceiling: ceiling ?? limits.epsilon, delta: limits.delta };
 	if (rule.ceiling < limits.epsilon) return refuse("its limit exceeds the given ceiling");
 	const groups = grouped(ledger, account.id);
+	const { unit, sitesPerPerson } = ledger.units(account.id);
 
 	const { reference, costs, constant } = await minimalCosts(groups, rule);
 
@@ -79,6 +80,8 @@ export async function statedBudget(
 		account: account.id,
 		since: period.startedAt,
 		madeAt: now.toISOString(),
+		...(unit === "record" ? {} : { unit }),
+		...(sitesPerPerson === undefined ? {} : { sitesPerPerson }),
 		...rule,
 		reference,
 		constant,

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { EXACT_DISCLOSURE_RULES } from "../../protocols/federation/charter/rules.ts";
+import { EXACT_DISCLOSURE_RULES, unitRuleKeys } from "../../protocols/federation/charter/rules.ts";
 import { techniqueNames } from "../../src/catalog/techniques.ts";
 import { characteristicsSchema } from "../../src/jobs/keys/selectionChoice.ts";
 import { LOG_LEVELS } from "../logging/logger.ts";
@@ -204,6 +204,7 @@ const policy = z
 			.describe(
 				"How to handle jobs whose disclosure statement includes an exact item, meaning one without differential privacy. `require_approval` waits for a privacy officer, even with autoApproveJobs and for this organization's own jobs. The stricter of this rule and the charter's applies.",
 			),
+		...unitRuleKeys,
 		maximumQueryEpsilon: epsilon
 			.optional()
 			.describe(

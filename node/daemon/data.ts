@@ -74,6 +74,7 @@ export async function openData(
 		condensed: state.condensed.get(BUDGET_KIND),
 		records: state.records.get(BUDGET_KIND) ?? [],
 		defaults: node.config.budgets,
+		policy: node.config.policy,
 		tight: (question, asking) => accountant.answer(question, asking),
 		earlierSplits: () => earlierSplits(store.journal),
 	});

@@ -119,7 +119,10 @@ export class JobDecisions {
 	costOf(spec: Judged["spec"], plan: JobPlan): ReturnType<typeof outlookOf> {
 		const { self, budgets } = this.#options;
 		if (plan.total.length === 0 || traitsOf(spec).bringsRecords?.(self.peer) === false) return undefined;
-		return outlookOf(budgets.ledger, { dataset: spec.data.set, costs: costsOf(plan) });
+		return outlookOf(budgets.ledger, {
+			dataset: spec.data.set,
+			costs: costsOf(plan, traitsOf(spec).promise),
+		});
 	}
 
 	/**

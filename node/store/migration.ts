@@ -53,6 +53,9 @@ export const MIGRATIONS: readonly Migration[] = [
 	// Adds column formats and a new split to datasets, and intervals to models. Earlier releases would reject
 	// them.
 	{},
+	// Adds persons, derived columns and mappings to datasets, and units of privacy to the ledger. Earlier releases
+	// would reject them, or read an account for persons from a snapshot as one for records.
+	{},
 ];
 
 const WRITING = "migrating";

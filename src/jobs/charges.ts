@@ -2,7 +2,11 @@
 import type { PrivacyEvent } from "../privacy/accounting/events.ts";
 import type { Partition } from "../privacy/budget/records.ts";
 
-/** The privacy cost of one round for the records in one partition of the dataset. */
+/**
+ * The privacy cost of one round for the records in one partition of the dataset. A mechanism that reads the whole
+ * dataset is listed for each partition with the same event object; separate mechanisms must not share one. With
+ * `sitesPerPerson` above 1, the ledger counts every mechanism once toward both partitions.
+ */
 export interface RoundCharge {
 	readonly partition: Partition;
 	readonly event: PrivacyEvent;

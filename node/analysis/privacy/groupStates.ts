@@ -2,6 +2,7 @@
 import type { Account } from "../../../src/privacy/budget/account.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import { partitionsOf } from "../../../src/privacy/budget/units.ts";
 import type { GroupState } from "../../../src/privacy/planning/groupForecast.ts";
 
 /**
@@ -23,7 +24,10 @@ export function* groupStates(
 		const recent = sharing
 			.flatMap(({ id }) => charged.get(id) ?? [])
 			.filter(({ at, state }) => state !== "refunded" && at >= period.startedAt)
-			.map(({ dataset, partition, event, extraDelta }) => ({ dataset, partition, event, extraDelta }));
+			.flatMap((charge) => {
+				const { dataset, event, extraDelta } = charge;
+				return partitionsOf(charge).map((partition) => ({ dataset, partition, event, extraDelta }));
+			});
 		if (recent.length === 0) continue;
 		const { delegated } = ledger.spent(group.id);
 		const state = {

@@ -9,6 +9,7 @@ import { periodEndsAt } from "../../../src/privacy/budget/account.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
+import { partitionsOf } from "../../../src/privacy/budget/units.ts";
 import type { Strategy } from "../../../src/privacy/planning/allocation.ts";
 import type { BudgetState } from "../../../src/privacy/planning/forecast.ts";
 import { type ResolvedJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -218,7 +219,7 @@ export class Privacy implements PrivacyService {
 			delta,
 			composition,
 			charged: counting
-				.filter(({ partition }) => partitions.includes(partition))
+				.filter((charge) => partitionsOf(charge).some((partition) => partitions.includes(partition)))
 				.map(({ at, event }) => ({ atMs: Date.parse(at), event })),
 		}));
 	}

@@ -5,9 +5,11 @@ import { shownSchema } from "../../../src/privacy/budget/proof/proof.ts";
 import { openingSchema, statementSchema } from "../../../src/privacy/budget/proof/statement.ts";
 import {
 	accountKindSchema,
+	accountUnitSchema,
 	childrenSchema,
 	compositionSchema,
 	partitionSchema,
+	privacyUnitSchema,
 } from "../../../src/privacy/budget/records.ts";
 import type { CallContext } from "../call.ts";
 
@@ -36,6 +38,14 @@ export const budgetAccount = z.object({
 	delta,
 	composition: compositionSchema,
 	children: childrenSchema,
+	/** The unit of the current period's limit and spending. `mixed` is not a guarantee per person. */
+	unit: accountUnitSchema.optional(),
+	/** With the unit `person`, the number of organizations at which every charge of the period covers a person. */
+	sitesPerPerson: z.int().min(1).optional(),
+	/** Present on a dataset's account that refuses charges per record. */
+	requiredUnit: z.literal("person").optional(),
+	/** The epsilon of each unit's charges alone, over all periods. Present if persons share the account with another unit. */
+	byUnit: z.array(z.object({ unit: privacyUnitSchema, epsilon: stated })).optional(),
 	/** The enforced spending in the current period. Absent if no finite bound is proven. */
 	epsilonSpent: stated,
 	/** The accounting method. `rdp-filter` is valid even when parameters are chosen adaptively. */
@@ -76,6 +86,9 @@ export const budget = budgetAccount.extend({
 			round: count.optional(),
 			mechanism: z.string(),
 			partition: partitionSchema,
+			unit: privacyUnitSchema.optional(),
+			/** Present if above 1. The charge then counts toward both partitions. */
+			sitesPerPerson: z.int().min(2).optional(),
 			state: z.enum(["released", "refunded", "held"]),
 			analyst: z.string().optional(),
 			/** The total spent after this charge, at the budget's delta. */
@@ -131,6 +144,7 @@ export const budgetReport = z.object({
 			purpose: z.string().optional(),
 			mechanism: z.string(),
 			partition: partitionSchema,
+			unit: privacyUnitSchema.optional(),
 			charges: count,
 			released: count,
 			held: count,
@@ -156,6 +170,7 @@ export const budgetReport = z.object({
 	totals: z.array(
 		z.object({
 			dataset: z.string(),
+			unit: accountUnitSchema.optional(),
 			epsilonSpent: stated,
 			method: z.string(),
 			epsilonPlanned: stated,

@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { statedDisclosureSchema } from "../../../src/audit/statedDisclosureSchema.ts";
+import { accountUnitSchema } from "../../../src/privacy/budget/records.ts";
 import { count, jsonObject, peerId, time, upgradeNeeded } from "../common.ts";
 import { checkedForecast, forecast, forecastKeys } from "./forecast.ts";
 import { heldOutMetrics } from "./metrics.ts";
@@ -150,6 +151,8 @@ export const jobDetail = jobSummary.extend({
 					epsilonBefore: z.number().nonnegative(),
 					epsilonAfter: z.number().nonnegative(),
 					epsilonLimit: z.number().positive(),
+					/** The unit of the total after the job. `mixed` is not a guarantee per person. */
+					unit: accountUnitSchema.optional(),
 					delta: z.number(),
 				})
 				.optional(),

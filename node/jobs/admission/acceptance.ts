@@ -13,6 +13,12 @@ import { inputCount } from "../../../src/data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { exactItems } from "../../../src/jobs/disclosure.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import {
+	type UnitRule,
+	unitMismatch,
+	unitRefusalByPolicy,
+	unmetUnitRule,
+} from "../../../src/jobs/keys/unitRules.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { Passes } from "../../../src/jobs/passes.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
@@ -22,7 +28,7 @@ import { declaredSize, sizedFor } from "./declaredSize.ts";
 import { charterMinimumOf, participationOf, requireSafeChoice } from "./selection.ts";
 
 /** The organization's limits on jobs, from node.yaml. */
-export interface JobPolicy {
+export interface JobPolicy extends UnitRule {
 	readonly maximumEpsilon: number;
 	readonly maximumDelta: number;
 	readonly techniques: readonly string[];
@@ -77,6 +83,11 @@ export function requireCharter(spec: ResolvedSpecification, charter: Charter): P
 			refuse(`delta ${promise.delta} exceeds the maximum of ${privacyFloor.maximumDelta}`, "privacy.delta");
 		}
 	}
+	const unmet = unmetUnitRule(promise, privacyFloor, "privacyFloor");
+	if (unmet !== undefined) refuse(`it requires ${unmet}`, "privacy.unit");
+	const { set, description } = spec.data;
+	const mismatch = description && unitMismatch(promise, set, description);
+	if (mismatch !== undefined) throw new AlthingError("job.invalid", mismatch, { key: "privacy.unit" });
 	const mechanism = promise?.mechanism ?? "none";
 	if (!(privacyFloor.techniques as readonly string[]).includes(mechanism)) {
 		refuse(`technique ${mechanism} is not among ${privacyFloor.techniques.join(", ")}`, "privacy.mechanism");
@@ -200,7 +211,7 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 			bringsRecords &&
 			refusalByBudget(ledger, {
 				dataset: spec.data.set,
-				costs: costsOf(plan),
+				costs: costsOf(plan, traitsOf(spec).promise),
 				jobId: input.jobId,
 				analyst: input.submitter,
 				at: input.at,
@@ -229,6 +240,8 @@ function refusalByPolicy(spec: ResolvedSpecification, policy: JobPolicy): Refusa
 		if (promise.delta > policy.maximumDelta)
 			return refuse("policy.delta", `our policy allows delta up to ${policy.maximumDelta}`);
 	}
+	const byUnit = unitRefusalByPolicy(promise, policy, techniqueOf(spec).alone === true);
+	if (byUnit !== undefined) return refuse(byUnit.code, byUnit.reason);
 	if (!policy.techniques.includes(spec.technique)) {
 		return refuse("policy.technique", `our policy does not allow ${spec.technique}`);
 	}
@@ -312,6 +325,8 @@ function refusalByData({
 	const { data } = spec;
 	const dataset = registered(data.set);
 	if (dataset === undefined) return refuse("policy.no_data", `we have no dataset named ${data.set}`);
+	const mismatch = unitMismatch(traitsOf(spec).promise, data.set, dataset.description);
+	if (mismatch !== undefined) return refuse("policy.unit", mismatch);
 	const unfit = techniqueOf(spec).unfit(spec, { ...dataset, submitted: submitter === self, peer: self });
 	if (unfit !== undefined) return refuse(unfit.code, unfit.reason);
 	const rows = dataset.trainingRows;

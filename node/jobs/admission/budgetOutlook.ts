@@ -5,10 +5,10 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Account } from "../../../src/privacy/budget/account.ts";
-import type { ChargeRequest } from "../../../src/privacy/budget/charges.ts";
+import type { Cost } from "../../../src/privacy/budget/balances.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-
-type Cost = Pick<ChargeRequest, "partition" | "event" | "extraDelta">;
+import type { AccountUnit } from "../../../src/privacy/budget/records.ts";
+import { acceptsUnit, type Protected, withUnit } from "../../../src/privacy/budget/units.ts";
 
 interface Asked {
 	readonly dataset: string;
@@ -20,9 +20,9 @@ interface Asked {
 	readonly at: string;
 }
 
-/** Returns the total cost of all rounds of a plan. */
-export function costsOf({ total }: Pick<JobPlan, "total">): Cost[] {
-	return total.map((cost) => ({ ...cost, extraDelta: 0 }));
+/** Returns the total cost of all rounds of a plan, in the unit of the job's guarantee. */
+export function costsOf({ total }: Pick<JobPlan, "total">, protects: Protected | undefined): Cost[] {
+	return withUnit(total, protects).map((cost) => ({ ...cost, extraDelta: 0 }));
 }
 
 interface BudgetRefusal {
@@ -47,6 +47,10 @@ export function refusalByBudget(
 			return { code: "budget.frozen", reason: `${name} is frozen${frozen === "" ? "" : `: ${frozen}`}` };
 		if (expiresAt !== undefined && expiresAt <= at)
 			return { code: "budget.expired", reason: `${name} expired at ${expiresAt}` };
+		if (!costs.every((cost) => acceptsUnit(account, cost))) {
+			const reason = `${name} protects persons and refuses charges per record. Use privacy.unit person, on a dataset whose schema names its person column`;
+			return { code: "budget.unit", reason };
+		}
 	}
 	if (costs.length === 0 || ledger.affords(dataset, costs, { jobId, analyst })) return undefined;
 	const limited = path.find((account) => account.analysts.has(analyst));
@@ -72,6 +76,8 @@ interface BudgetOutlook {
 	readonly epsilonAfter: number;
 	readonly epsilonLimit: number;
 	readonly delta: number;
+	/** The unit of the account's total after the job. */
+	readonly unit: AccountUnit;
 }
 
 /**
@@ -88,7 +94,9 @@ export function outlookOf(
 	const { limits } = account;
 	const epsilonAfter = ledger.spentAfter(dataset, costs).epsilon;
 	if (!Number.isFinite(epsilonAfter)) return undefined;
+	const { unit } = ledger.units(account.id);
 	return {
+		unit: unit === "person" && costs.some((cost) => cost.unit !== "person") ? "mixed" : unit,
 		epsilonBefore: ledger.spent(account.id).epsilon,
 		epsilonAfter,
 		epsilonLimit: limits.epsilon,

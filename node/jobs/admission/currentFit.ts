@@ -2,7 +2,8 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
+import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { publicSizes } from "../../data/publicSize.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
@@ -25,7 +26,11 @@ export function requireCurrentFit(job: AcceptedJob, dataset: RegisteredDataset, 
 	if (job.isOfOldRelease === true) return;
 	const { spec, submitter } = job;
 	const own = { ...dataset, ...publicSizes(dataset), submitted: submitter === self, peer: self };
-	const unfit = techniqueOf(spec).unfit(spec, own) ?? outgrown(own, job.participation);
+	const mismatch = unitMismatch(traitsOf(spec).promise, spec.data.set, dataset.description);
+	const unfit =
+		mismatch === undefined
+			? (techniqueOf(spec).unfit(spec, own) ?? outgrown(own, job.participation))
+			: { code: "policy.unit", reason: "its person column was added or removed" };
 	if (unfit === undefined) return;
 	throw new AlthingError(
 		unfit.code,

@@ -12,6 +12,7 @@ import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import type { ChargeRequest, ChargeView } from "../../../src/privacy/budget/charges.ts";
 import { chargesReleased, chargesToRefund, STANDING } from "../../../src/privacy/budget/settlement.ts";
+import { withUnit } from "../../../src/privacy/budget/units.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { LocalStates, SettledRound } from "./localStates.ts";
 
@@ -67,7 +68,7 @@ export class RoundCharges {
 
 	/**
 	 * Durably charges the cost of the round's contribution before it is sent.
-	 * @throws AlthingError `budget.exceeded`, `budget.no_contribution`
+	 * @throws AlthingError `budget.exceeded`, `budget.unit`, `budget.no_contribution`
 	 */
 	async charge(job: ChargedJob, round: number, attempt: number): Promise<void> {
 		const { spec, jobId } = job;
@@ -186,7 +187,7 @@ function chargeRequests(
 	chargeId: string,
 	attempt: number,
 ): ChargeRequest[] {
-	return plan.charges(release).map(({ partition, event, extraDelta, standing = false }) => ({
+	const requests = plan.charges(release).map(({ partition, event, extraDelta, standing = false }) => ({
 		partition,
 		event,
 		extraDelta,
@@ -197,4 +198,5 @@ function chargeRequests(
 		chargeId: `${chargeId}/${partition}${standing ? STANDING : ""}`,
 		analyst: submitter,
 	}));
+	return withUnit(requests, traitsOf(spec).promise);
 }

@@ -1,5 +1,6 @@
 /** The rules of a federation, which bind every job and member. */
 import { z } from "zod";
+import { MAX_SITES_PER_PERSON } from "../../../src/jobs/keys/privacyUnit.ts";
 
 /** The maximum number of members in a charter. Every version lists all of them. */
 export const MAX_MEMBERS = 256;
@@ -7,6 +8,24 @@ export const MAX_MEMBERS = 256;
 /** The rules for jobs with an exact disclosure, from most lenient to strictest. */
 export const EXACT_DISCLOSURE_RULES = ["allow", "require_approval", "refuse"] as const;
 export type ExactDisclosureRule = (typeof EXACT_DISCLOSURE_RULES)[number];
+
+/** The rule for the unit of privacy, in a charter or a policy. Defaults would change the hash of existing charters. */
+export const unitRuleKeys = {
+	privacyUnit: z
+		.enum(["record", "person"])
+		.optional()
+		.describe(
+			"With `person`, whatever uses differential privacy must have `privacy.unit: person`, so `record` and `client` are refused. Jobs without differential privacy have no unit and are not affected: `exactDisclosures` governs them. The default, `record`, allows every unit.",
+		),
+	minimumSitesPerPerson: z
+		.int()
+		.min(1)
+		.max(MAX_SITES_PER_PERSON)
+		.optional()
+		.describe(
+			"The minimum `privacy.sitesPerPerson` of a job with differential privacy. A value above 1 also requires `privacy.unit: person`. It does not apply to local queries or single-organization jobs, which read one organization's rows only.",
+		),
+};
 
 export const rulesSchema = z.strictObject({
 	assumedCorruptFraction: z
@@ -52,6 +71,7 @@ export const rulesSchema = z.strictObject({
 				.enum(EXACT_DISCLOSURE_RULES)
 				.optional()
 				.describe("How members treat a job that reveals exact results. Defaults to `allow`."),
+			...unitRuleKeys,
 		})
 		.prefault({})
 		.describe("The privacy requirements that every job must meet."),

@@ -1,7 +1,7 @@
 /** Entries about privacy budgets, one per ledger record. Their `dataset` field is the dataset's account. */
 import { z } from "zod";
 import { privacyEventSchema } from "../../privacy/accounting/events.ts";
-import { partitionSchema } from "../../privacy/budget/records.ts";
+import { chargeUnitFields, partitionSchema } from "../../privacy/budget/records.ts";
 import { count, label, settings } from "./facts.ts";
 
 export const budgetEntries = {
@@ -16,6 +16,7 @@ export const budgetEntries = {
 			event: privacyEventSchema,
 			extraDelta: z.number(),
 			dealing: label.optional(),
+			...chargeUnitFields,
 			/** The account's epsilon, including this charge. */
 			epsilonAfter: z.number().optional(),
 			epsilonLimit: z.number().optional(),
@@ -34,5 +35,5 @@ export const budgetEntries = {
 			/** The rest of the ledger's record (src/privacy/budget/records.ts), without free text. */
 			details: settings,
 		})
-		.describe("An account was opened, limited, moved, frozen or renewed."),
+		.describe("An account was opened, limited, moved, frozen, renewed or restricted to persons."),
 };

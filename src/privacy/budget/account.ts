@@ -25,6 +25,8 @@ export interface Account {
 	readonly renewEveryDays: number | undefined;
 	/** Set on an account that the node opened automatically, until a privacy officer configures it. */
 	provisional?: true | undefined;
+	/** Set on a dataset's account once a dataset with a person column has been assigned to it. */
+	unit?: "person" | undefined;
 	readonly openedAt: string;
 	period: Period;
 	/** The odometer: everything ever charged under this account. Renewal does not reset it. */

@@ -6,9 +6,10 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
 import type { ChargeView } from "./charges.ts";
 import { BudgetLedger } from "./ledger.ts";
-import type { LedgerEntry } from "./records.ts";
+import type { ChargeRecord, LedgerEntry } from "./records.ts";
 import { isStanding, partOf } from "./settlement.ts";
 import { eventKey } from "./spending.ts";
+import { acceptsUnit } from "./units.ts";
 
 /** A round that a quorum has certified. */
 export interface CertifiedRound {
@@ -115,7 +116,7 @@ export function auditLedger(entries: Iterable<LedgerEntry>, executed: Executed):
 			counted.released++;
 			finals.set(keyOf(charge), [...(finals.get(keyOf(charge)) ?? []), charge]);
 			if (round !== undefined) differences.push(...unbacked(charge, round));
-			differences.push(...unlike(charge, recorded.get(charge.chargeId)));
+			differences.push(...unlike(charge, recorded.get(charge.chargeId)), ...unpaired(charge, ledger));
 		}
 	}
 	const standing = new Map<string, number>();
@@ -168,8 +169,10 @@ function replay(
 			differences.push({ code: "contradiction", message: error.message });
 			continue;
 		}
-		if (record.type === "charge") charged.set(record.chargeId, record);
-		else if (record.type === "finalise") final.add(record.chargeId);
+		if (record.type === "charge") {
+			charged.set(record.chargeId, record);
+			differences.push(...inWrongUnit(record, ledger));
+		} else if (record.type === "finalise") final.add(record.chargeId);
 		if (record.type !== "refund") continue;
 		const { chargeId, attempt } = record;
 		const charge = charged.get(chargeId);
@@ -192,6 +195,24 @@ function replay(
 			});
 	}
 	return { ledger, uncheckedRefunds };
+}
+
+/** Checks a charge against the unit that its account had at the time. */
+function inWrongUnit(charge: ChargeRecord, ledger: BudgetLedger): AuditDifference[] {
+	const { chargeId, jobId, round, dataset } = charge;
+	if (acceptsUnit(ledger.account(dataset) ?? {}, charge)) return [];
+	const message = `Charge ${chargeId} is per record, but budget "${dataset}" already protected persons.`;
+	return [{ code: "wrong_unit", message, jobId, round, chargeId }];
+}
+
+/** Checks that the other partition was charged for the same mechanism, if a charge relies on that. */
+function unpaired(charge: ChargeView, ledger: BudgetLedger): AuditDifference[] {
+	const { chargeId, jobId, round } = charge;
+	const isPair = ({ partition, state, event }: ChargeView) =>
+		partition !== charge.partition && state !== "refunded" && eventKey(event) === eventKey(charge.event);
+	if (!charge.paired || ledger.chargesOf(jobId, round).some(isPair)) return [];
+	const message = `Charge ${chargeId} covers persons at several organizations, but only one partition was charged.`;
+	return [{ code: "partition_uncharged", message, jobId, round, chargeId }];
 }
 
 function isPaidFor(round: CertifiedRound): boolean {

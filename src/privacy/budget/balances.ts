@@ -7,10 +7,11 @@ import type { ChargeRecord } from "./records.ts";
 import type { DatasetSpending, PriceList } from "./spending.ts";
 import { adaptiveEpsilon, plannedEpsilon, type Stated, TightBounds, type TightQuery } from "./statement.ts";
 import type { AccountTree } from "./tree.ts";
+import { type ChargeUnit, partitionsOf } from "./units.ts";
 import { Window } from "./window.ts";
 
 /** The cost of a plan to the records of one partition. */
-export type Cost = Pick<ChargeRequest, "partition" | "event" | "extraDelta">;
+export type Cost = Pick<ChargeRequest, "partition" | "event" | "extraDelta"> & ChargeUnit;
 
 /** A hypothetical charge, for what-if queries. */
 export type SupposedCharge = Omit<ChargeRequest, "round" | "chargeId" | "attempt"> &
@@ -43,7 +44,7 @@ export class Balances {
 	/** Adds a charge to its sums, or removes it. */
 	count(charge: Charge, change: "add" | "remove"): void {
 		const { record, priced, place } = charge;
-		const sums = this.#tree.sumsOf(record.dataset, record.partition, record.dealing);
+		const sums = this.#tree.sumsOf(record);
 		for (const { window } of this.#windowsOf(record, place))
 			for (const { partition, dealing } of sums) window[change](record.dataset, partition, priced, dealing);
 	}
@@ -63,7 +64,7 @@ export class Balances {
 		for (const charge of charges) {
 			if (!counts(charge)) continue;
 			const { record, priced, place } = charge;
-			const sums = this.#tree.sumsOf(record.dataset, record.partition, record.dealing);
+			const sums = this.#tree.sumsOf(record);
 			for (const { owner, window } of this.#windowsOf(record, place)) {
 				if (owner !== account) continue;
 				for (const { partition, dealing } of sums) window.add(record.dataset, partition, priced, dealing);
@@ -82,7 +83,7 @@ export class Balances {
 				const priced = this.#prices.price(one.event, one.extraDelta);
 				for (const { window } of [...this.#windowsOf(one, Number.POSITIVE_INFINITY)]) {
 					takeBack.push(window.remember(one.dataset));
-					window.add(one.dataset, one.partition, priced, one.dealing);
+					for (const partition of partitionsOf(one)) window.add(one.dataset, partition, priced, one.dealing);
 				}
 			}
 			return ask();
@@ -137,10 +138,20 @@ export class Balances {
 	}
 
 	/** Returns the filter's epsilon over all periods. */
-	lifetimeEpsilon(account: Account): number {
-		const { odometerEpsilon: epsilon, odometerWeights, lifetime } = account;
+	lifetimeEpsilon(account: Account, lifetime = account.lifetime): number {
+		const { odometerEpsilon: epsilon, odometerWeights } = account;
 		const limits = { epsilon, delta: account.limits.delta };
 		return largest(lifetime.branches().map((loss) => adaptiveEpsilon(loss, limits, odometerWeights)));
+	}
+
+	/** Returns the filter's epsilon for some of an account's charges alone. */
+	epsilonOf(account: Account, charges: readonly Charge[]): number {
+		const window = new Window(datasetOf(account), this.#tree);
+		for (const { record, priced } of charges) {
+			for (const { partition, dealing } of this.#tree.sumsOf(record))
+				window.add(record.dataset, partition, priced, dealing);
+		}
+		return this.lifetimeEpsilon(account, window);
 	}
 
 	/** Whether any charge counts in the account's current period or lifetime. */

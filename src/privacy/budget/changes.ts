@@ -108,6 +108,9 @@ export function carryOut(change: ChangeRecord, at: string, context: ChangeContex
 			setLimits(to, more(to.limits, change), context);
 			return;
 		}
+		case "unit":
+			tree.require(change.account).unit = change.unit;
+			return;
 		case "freeze":
 			tree.require(change.account).frozen = change.reason;
 			return;

@@ -3,8 +3,9 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
 import type { ChargeRecord, Partition } from "./records.ts";
 import { eventKey, type PricedEvent, type PriceList } from "./spending.ts";
+import type { ChargeUnit } from "./units.ts";
 
-export interface ChargeRequest {
+export interface ChargeRequest extends ChargeUnit {
 	readonly dataset: string;
 	readonly partition: Partition;
 	readonly jobId: string;
@@ -274,6 +275,9 @@ function requireSame(known: ChargeRecord, record: ChargeRecord): void {
 		known.round === record.round &&
 		known.extraDelta === record.extraDelta &&
 		known.analyst === record.analyst &&
+		known.unit === record.unit &&
+		known.sitesPerPerson === record.sitesPerPerson &&
+		known.paired === record.paired &&
 		eventKey(known.event) === eventKey(record.event);
 	if (same) return;
 	throw new AlthingError(

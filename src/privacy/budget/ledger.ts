@@ -5,11 +5,12 @@
  * the write releases nothing, and a crash after it wastes the charge.
  *
  * A charge applies to one dataset and must fit every account above it. The guarantee holds for each person
- * with at most one record per dataset. Group accounts compose their children sequentially, unless the
- * children are declared disjoint.
+ * with at most one record per dataset or, if all charges are per person, for every person. Group accounts compose
+ * their children sequentially, unless the children are declared disjoint.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Account, isExpired, periodEndsAt } from "./account.ts";
+import { type AccountUnits, unitsOf } from "./accountUnits.ts";
 import { Balances, type Cost, largest, queriesOf, type SupposedCharge } from "./balances.ts";
 import { type ChangeContext, type ChangeRecord, carryOut, requireAllowed } from "./changes.ts";
 import {
@@ -32,10 +33,11 @@ import {
 import { DatasetSpending, PriceList } from "./spending.ts";
 import { adaptiveEpsilon, plannedEpsilon, type Stated, type TightQuery } from "./statement.ts";
 import { AccountTree, type Registration, type TreeState } from "./tree.ts";
+import { type ChargeUnit, partitionsOf, requireUnit } from "./units.ts";
 
 const MAXIMUM_JOB_SUMS = 256;
 
-/** The (epsilon, delta)-DP guarantee for every person under an account, over its current period. */
+/** The (epsilon, delta)-DP guarantee of an account over its current period, in the unit that `units` returns. */
 export interface Spent extends Stated {
 	/** The delta at which epsilon is stated: the limit minus delegations, or 0 if nothing is spent. */
 	readonly delta: number;
@@ -135,7 +137,7 @@ export class BudgetLedger {
 	 * or making another attempt to release the same update, costs nothing.
 	 * @param latest the ISO time used to check for expiry
 	 * @throws AlthingError `budget.exceeded` (with account, spent, asked and limit), `budget.frozen`,
-	 *   `budget.expired`, `budget.not_found`, `budget.conflict` if the ID belongs to another charge,
+	 *   `budget.expired`, `budget.unit`, `budget.not_found`, `budget.conflict` if the ID belongs to another charge,
 	 *   `budget.dead_attempt`, `budget.bad_record`, `privacy.unsupported_event`
 	 */
 	prepareCharges(requests: readonly ChargeRequest[], stamp: Stamp, latest = stamp.at): LedgerEntry[] {
@@ -144,7 +146,7 @@ export class BudgetLedger {
 
 	/** Throws the errors that {@link prepareCharges} would throw, without charging anything. */
 	checkCharges(requests: readonly ChargeRequest[], stamp: Stamp, latest = stamp.at): void {
-		for (const { dataset, jobId } of requests) requireOpen(this.#tree.pathOf(dataset, jobId), latest);
+		this.#requireChargeable(requests, latest);
 		// Hypothetical charges restore the sums bit for bit, whereas retracting a charge does not.
 		const fits = this.#balances.supposing(requests.map(this.#registered), () =>
 			requests.every((request) =>
@@ -159,6 +161,13 @@ export class BudgetLedger {
 		for (const step of undo.reverse()) step();
 	}
 
+	#requireChargeable(requests: readonly ChargeRequest[], latest: string): void {
+		for (const request of requests) {
+			requireOpen(this.#tree.pathOf(request.dataset, request.jobId), latest);
+			requireUnit(this.#tree.require(request.dataset), request);
+		}
+	}
+
 	#prepareAll(
 		requests: readonly ChargeRequest[],
 		stamp: Stamp,
@@ -166,7 +175,7 @@ export class BudgetLedger {
 		undo: (() => void)[],
 	): LedgerEntry[] {
 		try {
-			for (const { dataset, jobId } of requests) requireOpen(this.#tree.pathOf(dataset, jobId), latest);
+			this.#requireChargeable(requests, latest);
 			return requests.map((request) => this.#prepareCharge(request, stamp, undo));
 		} catch (error) {
 			for (const step of undo.reverse()) step();
@@ -357,6 +366,17 @@ export class BudgetLedger {
 		return this.#balances.supposing(supposed, () => this.spent(dataset));
 	}
 
+	/**
+	 * Returns whom an account's total protects.
+	 * @throws AlthingError `budget.not_found`
+	 */
+	units(id: string): AccountUnits {
+		const account = this.#tree.require(id);
+		return unitsOf(account, this.#tree, this.#charges.all(), (some) =>
+			this.#balances.epsilonOf(account, some),
+		);
+	}
+
 	/** Returns all accounts, sorted by name. */
 	accounts(): readonly Account[] {
 		return this.#tree.all();
@@ -438,8 +458,8 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * Returns the charges that count against a dataset's current period, each with its partition. The partition
-	 * is omitted if the train/test split has changed, because all charges then add up.
+	 * Returns the charges that count against a dataset's current period, once for each of their partitions. The
+	 * partition is omitted if the train/test split has changed, because all charges then add up.
 	 * @throws AlthingError `budget.not_found`
 	 */
 	periodCharges(id: string): readonly { readonly charge: ChargeView; readonly part?: Partition }[] {
@@ -448,15 +468,12 @@ export class BudgetLedger {
 			(charge) =>
 				counts(charge) && charge.record.dataset === account.id && charge.place >= account.period.firstCharge,
 		);
-		const sums = counted.flatMap(({ record }) =>
-			this.#tree.sumsOf(record.dataset, record.partition, record.dealing),
-		);
+		const sums = counted.flatMap(({ record }) => this.#tree.sumsOf(record));
+		const views = counted.map(viewOf);
+		const byPartition = views.flatMap((charge) => partitionsOf(charge).map((part) => ({ charge, part })));
 		const hasSeveralSplits =
-			new Set(sums.map(({ dealing }) => dealing)).size > 1 || sums.length > counted.length;
-		return counted.map((charge) => ({
-			charge: viewOf(charge),
-			...(hasSeveralSplits ? {} : { part: charge.record.partition }),
-		}));
+			new Set(sums.map(({ dealing }) => dealing)).size > 1 || sums.length > byPartition.length;
+		return hasSeveralSplits ? views.map((charge) => ({ charge })) : byPartition;
 	}
 
 	/** Returns the charges for one round of a job. */
@@ -572,13 +589,17 @@ export class BudgetLedger {
 	}
 
 	/** Resolves a request's dataset to its account, and adds the current train/test split. */
-	readonly #registered = <Request extends { readonly dataset: string }>(request: Request) => {
+	readonly #registered = <Request extends { readonly dataset: string } & ChargeUnit>(request: Request) => {
 		const { account = request.dataset, dealing } = this.#tree.registrationOf(request.dataset) ?? {};
-		return { ...request, dataset: account, ...(dealing === undefined ? {} : { dealing }) };
+		const registered = { ...request, dataset: account, ...(dealing === undefined ? {} : { dealing }) };
+		// Without persons, a client-level charge keeps the form that it has always had.
+		if (request.unit === "organization" && this.#tree.get(account)?.unit === undefined)
+			delete registered.unit;
+		return registered;
 	};
 
 	#countIn(spending: DatasetSpending, { record, priced }: Charge, change: "add" | "remove"): void {
-		for (const { partition, dealing } of this.#tree.sumsOf(record.dataset, record.partition, record.dealing))
+		for (const { partition, dealing } of this.#tree.sumsOf(record))
 			spending[change](partition, priced, dealing);
 	}
 

@@ -31,6 +31,22 @@ export const compositionSchema = z.enum(["adaptive", "planned"]);
 /** How an account composes its children. `disjoint` is valid only if no person is in two of them. */
 export const childrenSchema = z.enum(["sequential", "disjoint"]);
 
+/** What a charge protects: one row, all rows of a person, or an organization's whole contribution. */
+export const privacyUnitSchema = z.enum(["record", "person", "organization"]);
+
+/** What an account's total protects. See accountUnits.ts. */
+export const accountUnitSchema = z.enum(["record", "person", "mixed"]);
+
+/** The fields that state a charge's unit. See units.ts. */
+export const chargeUnitFields = {
+	/** Absent means `record`. `organization` is recorded only in accounts that protect persons. */
+	unit: privacyUnitSchema.exclude(["record"]).optional(),
+	/** The number of organizations at which the event covers a person. Absent means 1. */
+	sitesPerPerson: z.int().min(2).optional(),
+	/** With `sitesPerPerson`: the other partition has its own charge for the same mechanism. */
+	paired: z.literal(true).optional(),
+};
+
 /** The legacy record that opened an account before accounts formed a tree. It is read but never written. */
 const accountSchema = z.strictObject({
 	type: z.literal("account"),
@@ -77,6 +93,13 @@ const registerSchema = z.strictObject({
 	 * `several`. Absent if there are none, or if all used one other split.
 	 */
 	earlier: z.enum(["same", "several"]).optional(),
+});
+
+/** Makes a dataset's account refuse charges per record. It cannot be undone, and earlier charges keep counting. */
+const unitSchema = z.strictObject({
+	type: z.literal("unit"),
+	account: identifier,
+	unit: z.literal("person"),
 });
 
 const limitsSchema = z.strictObject({
@@ -149,6 +172,7 @@ const chargeSchema = z.strictObject({
 	analyst: identifier.optional(),
 	/** The dataset's train/test split at the time of the charge. Absent in charges from older releases. */
 	dealing: identifier.optional(),
+	...chargeUnitFields,
 });
 
 const refundSchema = z.strictObject({
@@ -164,6 +188,7 @@ const recordSchema = z.discriminatedUnion("type", [
 	accountSchema,
 	openSchema,
 	registerSchema,
+	unitSchema,
 	limitsSchema,
 	placeSchema,
 	delegateSchema,
@@ -190,6 +215,8 @@ const entrySchema = z.strictObject({
 });
 
 export type Partition = z.infer<typeof partitionSchema>;
+export type PrivacyUnit = z.infer<typeof privacyUnitSchema>;
+export type AccountUnit = z.infer<typeof accountUnitSchema>;
 export type AccountKind = z.infer<typeof accountKindSchema>;
 export type CompositionRule = z.infer<typeof compositionSchema>;
 export type ChildrenRule = z.infer<typeof childrenSchema>;

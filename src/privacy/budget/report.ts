@@ -1,7 +1,7 @@
 /** Summarizes charges for budget reports, by dataset, job, mechanism and partition. */
 import type { PrivacyEvent } from "../accounting/events.ts";
 import type { ChargeView } from "./charges.ts";
-import type { Partition } from "./records.ts";
+import type { Partition, PrivacyUnit } from "./records.ts";
 import { DatasetSpending, PriceList } from "./spending.ts";
 import type { TightQuery } from "./statement.ts";
 
@@ -18,6 +18,7 @@ export interface ReportRow {
 	readonly jobId: string;
 	readonly mechanism: string;
 	readonly partition: Partition;
+	readonly unit: PrivacyUnit;
 	readonly charges: number;
 	readonly released: number;
 	readonly held: number;
@@ -103,6 +104,7 @@ function rowOf(
 		jobId,
 		mechanism: mechanismOf(first.event),
 		partition,
+		unit: first.unit ?? "record",
 		charges: group.length,
 		released: inState("released"),
 		held: inState("held"),

@@ -11,12 +11,14 @@ import {
 } from "./account.ts";
 import {
 	type AccountKind,
+	type ChargeRecord,
 	type ChildrenRule,
 	type OpenRecord,
 	PARTITIONS,
 	type Partition,
 	type RegisterRecord,
 } from "./records.ts";
+import { partitionsOf } from "./units.ts";
 import { type TreeShape, Window } from "./window.ts";
 
 /**
@@ -105,18 +107,15 @@ export class AccountTree implements TreeShape {
 	}
 
 	/**
-	 * Returns the partition sums that a charge counts toward: one, or both if its split is unknown and there
-	 * were several.
+	 * Returns the partition sums that a charge counts toward: those of {@link partitionsOf}, or both if its split is
+	 * unknown and there were several.
 	 */
-	sumsOf(
-		account: string,
-		partition: Partition,
-		dealing: string | undefined,
-	): readonly { readonly partition: Partition; readonly dealing?: string }[] {
-		const unnamed = this.#unnamed.get(account);
+	sumsOf(charge: ChargeRecord): readonly { readonly partition: Partition; readonly dealing?: string }[] {
+		const { dealing } = charge;
+		const unnamed = this.#unnamed.get(charge.dataset);
 		if (dealing !== undefined && (unnamed === "several" || dealing !== unnamed?.dealing))
-			return [{ partition, dealing }];
-		return unnamed === "several" ? PARTITIONS.map((part) => ({ partition: part })) : [{ partition }];
+			return partitionsOf(charge).map((partition) => ({ partition, dealing }));
+		return (unnamed === "several" ? PARTITIONS : partitionsOf(charge)).map((partition) => ({ partition }));
 	}
 
 	/** @throws AlthingError `budget.not_found` */

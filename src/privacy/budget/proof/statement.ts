@@ -9,7 +9,7 @@ import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { isPeerId, type SigningKey, verifySignature } from "../../../../crypto/primitives/identity.ts";
 import { hashToScalar, type Scalar } from "../../../../crypto/primitives/ristretto255.ts";
 import { privacyEventSchema } from "../../accounting/events.ts";
-import { partitionSchema } from "../records.ts";
+import { accountUnitSchema, partitionSchema } from "../records.ts";
 
 const DOMAIN = "althing/budget-proof/1";
 const hex = (bytes: number) =>
@@ -39,6 +39,10 @@ export const statementSchema = z.strictObject({
 	/** The start of the current period. Earlier charges are not included. */
 	since: time,
 	madeAt: time,
+	/** The unit of the period's total (see accountUnits.ts). Absent means `record`. */
+	unit: accountUnitSchema.exclude(["record"]).optional(),
+	/** With the unit `person`, the number of organizations at which every charge covers a person. */
+	sitesPerPerson: z.int().min(1).optional(),
 	/** A public upper bound on the epsilon limit. */
 	ceiling: z.number().positive().finite(),
 	delta: z.number().gt(0).lt(1),

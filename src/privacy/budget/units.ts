@@ -1,0 +1,63 @@
+/** The unit of privacy of a charge, and what follows from it for accounts and partitions. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PrivacyEvent } from "../accounting/events.ts";
+import type { Account } from "./account.ts";
+import { type ChargeRecord, PARTITIONS, type Partition } from "./records.ts";
+
+/** The fields of a charge that state its unit. A charge per record has none of them. */
+export type ChargeUnit = Pick<ChargeRecord, "unit" | "sitesPerPerson" | "paired">;
+
+/** Whom a release protects. With neither field, it protects each record. */
+export interface Protected {
+	readonly person?: { readonly sitesPerPerson: number } | undefined;
+	readonly coversOrganization?: boolean | undefined;
+}
+
+interface PartitionCost {
+	readonly partition: Partition;
+	readonly event: PrivacyEvent;
+}
+
+/**
+ * Adds the unit to the costs of one release.
+ * @param costs a mechanism that reads the whole dataset appears once per partition, with the same event object. Events
+ *   that are merely equal belong to separate mechanisms, such as training and evaluation with the same noise.
+ */
+export function withUnit<Cost extends PartitionCost>(
+	costs: readonly Cost[],
+	{ person, coversOrganization }: Protected = {},
+): (Cost & ChargeUnit)[] {
+	if (person === undefined)
+		return costs.map((cost) => (coversOrganization ? { ...cost, unit: "organization" } : cost));
+	const { sitesPerPerson } = person;
+	return costs.map((cost) => {
+		if (sitesPerPerson === 1) return { ...cost, unit: "person" };
+		const isPaired = costs.some(
+			({ partition, event }) => event === cost.event && partition !== cost.partition,
+		);
+		return { ...cost, unit: "person", sitesPerPerson, ...(isPaired && { paired: true }) };
+	});
+}
+
+/**
+ * Returns the partitions that a charge counts toward. Nodes split with different keys, so a person at several
+ * organizations can be in the training set at one and in the test set at another.
+ */
+export function partitionsOf(charge: ChargeUnit & { readonly partition: Partition }): readonly Partition[] {
+	return charge.sitesPerPerson === undefined || charge.paired ? [charge.partition] : PARTITIONS;
+}
+
+/** Whether a dataset's account takes a charge in this unit. */
+export function acceptsUnit(account: Pick<Account, "unit">, { unit }: ChargeUnit): boolean {
+	return account.unit === undefined || unit !== undefined;
+}
+
+/** @throws AlthingError `budget.unit` for a charge per record to an account that protects persons */
+export function requireUnit(account: Account, charge: ChargeUnit): void {
+	if (acceptsUnit(account, charge)) return;
+	throw new AlthingError(
+		"budget.unit",
+		`The privacy budget "${account.id}" protects persons and refuses a charge per record. Nothing was released. Use privacy.unit person, on a dataset whose schema names its person column.`,
+		{ account: account.id },
+	);
+}
