@@ -113,7 +113,7 @@ export function maxAddedLoss(pairs: readonly RepeatedStep[]): number {
  * @param firstTolerance the target gap on the first grid
  * @param irrelevant refinement stops once the upper bound is below this value
  */
-function directionBounds(
+export function directionBounds(
 	pairs: readonly RepeatedStep[],
 	direction: Direction,
 	query: Query,

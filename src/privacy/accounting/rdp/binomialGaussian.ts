@@ -39,6 +39,7 @@ export function binomialGaussianRdp(parameters: BinomialParameters, orders: read
 
 /** Bounds the log-moment by that of a mechanism that also reveals how often the person was sampled. */
 function revealedMoment({ means, logWeights }: Mixture, order: number): number {
+	if (order * order * means.at(-1)! ** 2 === Number.POSITIVE_INFINITY) return Number.POSITIVE_INFINITY;
 	const excess = means.reduce(
 		(sum, mean, k) => logAdd(sum, logWeights[k]! + logExpm1((order * (order - 1) * mean * mean) / 2)),
 		Number.NEGATIVE_INFINITY,
