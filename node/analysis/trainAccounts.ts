@@ -26,7 +26,7 @@ import { dataUsed } from "../data/auditEntries.ts";
 import type { Datasets } from "../data/datasets.ts";
 import { detailOf } from "../data/datasetViews.ts";
 import { headerSchema } from "../data/measuring/headerSchema.ts";
-import { publicSizes } from "../data/publicSize.ts";
+import { publicSizes, withPublicSizes } from "../data/publicSize.ts";
 import { locationOf, type RegisteredDataset } from "../data/registered.ts";
 import { requireUnchanged } from "../data/sources/location.ts";
 import { streamOffer } from "../data/streaming/offer.ts";
@@ -111,7 +111,7 @@ export class TrainAccounts implements TrainService {
 				.then((answer) => techniqueOf(spec).jobPlan(spec, participation, answerOf(answer, "planned").plan));
 			return planned;
 		};
-		const draft = { ...opened, ...publicSizes(opened), description: spec.data.description! };
+		const draft = { ...withPublicSizes(opened), description: spec.data.description! };
 		const isStreamed = stream || opened.streamed !== undefined;
 		const offered =
 			datasets.offered(dataset) ??

@@ -32,7 +32,7 @@ import {
 	type StreamingConfig,
 	type UnreadDataset,
 } from "./firstReading.ts";
-import { publicSizes, requireCapacity } from "./publicSize.ts";
+import { publicSizes, requireCapacity, withPublicSizes } from "./publicSize.ts";
 import {
 	locationOf,
 	type RegisteredDataset,
@@ -386,10 +386,12 @@ export class Datasets implements DataService {
 	/**
 	 * Returns the view used for job admission. Other members learn of refusals, so it has only public sizes.
 	 */
-	offered(name: string): (RegisteredDataset & { readonly stream?: StreamOffer }) | undefined {
+	offered(
+		name: string,
+	): (RegisteredDataset & { readonly stream?: StreamOffer; readonly publicRows?: number }) | undefined {
 		const known = this.#known.get(name);
 		if (known === undefined) return undefined;
-		const dataset = { ...known, ...publicSizes(known) };
+		const dataset = withPublicSizes(known);
 		const trainer = trainerOf(dataset);
 		if (trainer !== undefined) {
 			const refusal = (passes: Passes) =>

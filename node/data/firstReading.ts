@@ -81,11 +81,18 @@ export async function readTable(
 		equalBytes(splitKey, (before ?? unread).splitKey) &&
 		nextSplit(earlier, unread) === nextSplit(before, unread);
 	const surveyed = isDone ? first : await splitLike(earlier);
-	const { trainingRows, heldOutRows, columns, content, fingerprint, occurrences } = surveyed;
+	const { trainingRows, heldOutRows, columns, content, fingerprint, occurrences, persons } = surveyed;
 	const split = splitName(surveyed.split, unread, surveyed.dealtBy);
 	const counted = { content, fingerprint, ...occurrences, trainingRows, heldOutRows, columns: [...columns] };
 	const dataset = revised(
-		{ ...unread, splitKey, split, ...counted, ...placed(surveyed, stream, settings) },
+		{
+			...unread,
+			splitKey,
+			split,
+			...counted,
+			...(persons && { persons }),
+			...placed(surveyed, stream, settings),
+		},
 		earlier,
 	);
 	const sketch = surveyed.sketch!;

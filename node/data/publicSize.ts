@@ -1,6 +1,7 @@
 /**
  * The public size of a dataset. Exact counts at two points in time would reveal whether a record was added,
- * so everything that leaves the node, including refusals, uses a rounded or declared size.
+ * so everything that leaves the node, including refusals, uses a rounded or declared size. If the schema names a
+ * person, sizes and capacity count persons, because one person can change the number of rows by any amount.
  */
 
 import { AlthingError } from "../../crypto/error.ts";
@@ -10,26 +11,50 @@ import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData
 import type { RegisteredDataset } from "./registered.ts";
 
 type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;
+type Counted = Sizes & Pick<RegisteredDataset, "capacity" | "split" | "persons">;
+
+/** Returns the exact number of privacy units in each part: persons, or else rows. */
+function unitsOf({ trainingRows, heldOutRows, persons }: Counted): Sizes {
+	return { trainingRows: persons?.training ?? trainingRows, heldOutRows: persons?.heldOut ?? heldOutRows };
+}
 
 /** A dataset that was too large to count occurrences declares a size above that limit, so its kind of split is public. */
-function trainingRowsOf({ trainingRows, split }: Pick<RegisteredDataset, "trainingRows" | "split">): number {
-	return split?.startsWith("cells/") ? Math.max(trainingRows, MAX_COUNTED_TRAINING_ROWS + 1) : trainingRows;
+function trainingRowsOf(dataset: Counted): number {
+	const { trainingRows } = unitsOf(dataset);
+	return dataset.split?.startsWith("cells/")
+		? Math.max(trainingRows, MAX_COUNTED_TRAINING_ROWS + 1)
+		: trainingRows;
 }
 
 /** Returns the declared capacity, or else the true sizes rounded up. */
-export function publicSizes(dataset: Sizes & Pick<RegisteredDataset, "capacity" | "split">): Sizes {
-	const { heldOutRows, capacity } = dataset;
+export function publicSizes(dataset: Counted): Sizes {
+	const { capacity } = dataset;
+	const { heldOutRows } = unitsOf(dataset);
 	if (capacity === undefined)
 		return { trainingRows: roundedCount(trainingRowsOf(dataset)), heldOutRows: roundedCount(heldOutRows) };
 	const heldOut = Math.floor(HELD_OUT_FRACTION * capacity);
 	return { trainingRows: capacity - heldOut, heldOutRows: heldOut };
 }
 
+/** Returns a dataset as job admission sees it (`OwnRecords`): with its public sizes in place of the exact ones. */
+export function withPublicSizes<Dataset extends Counted>(
+	dataset: Dataset,
+): Dataset & { readonly publicRows?: number } {
+	const sizes = publicSizes(dataset);
+	if (dataset.persons === undefined) return { ...dataset, ...sizes };
+	return {
+		publicRows: roundedCount(dataset.trainingRows + dataset.heldOutRows),
+		...dataset,
+		...sizes,
+		persons: { training: sizes.trainingRows, heldOut: sizes.heldOutRows },
+	};
+}
+
 /**
  * Returns the smallest record count that rounds to a dataset's public size, or its declared capacity. The
  * result is as public as that size.
  */
-export function minPublicSize(dataset: Parameters<typeof publicSizes>[0]): number {
+export function minPublicSize(dataset: Counted): number {
 	const fewest = (rounded: number) => Math.max(0, rounded - roundingUnit(rounded - 1) + 1);
 	const { trainingRows, heldOutRows } = publicSizes(dataset);
 	return dataset.capacity ?? fewest(trainingRows) + fewest(heldOutRows);
@@ -37,15 +62,16 @@ export function minPublicSize(dataset: Parameters<typeof publicSizes>[0]): numbe
 
 /** @throws AlthingError `data.over_capacity`, with exact counts for the operator only */
 export function requireCapacity(dataset: RegisteredDataset): void {
-	const { heldOutRows, capacity } = dataset;
+	const { capacity, persons } = dataset;
 	if (capacity === undefined) return;
-	const rows = dataset.trainingRows + heldOutRows;
+	const { heldOutRows, ...units } = unitsOf(dataset);
+	const rows = units.trainingRows + heldOutRows;
 	const trainingRows = trainingRowsOf(dataset);
 	const declared = publicSizes({ trainingRows, heldOutRows, capacity });
 	if (rows <= capacity && trainingRows <= declared.trainingRows) return;
 	throw new AlthingError(
 		"data.over_capacity",
-		`The dataset has ${rows} records, ${trainingRows} of them for training, which exceeds a capacity of ${capacity}. Set a capacity of ${roundedCount(Math.max(rows, trainingRows / (1 - HELD_OUT_FRACTION)))} or more.`,
+		`The dataset has ${rows} ${persons ? "persons" : "records"}, ${trainingRows} of them for training, which exceeds a capacity of ${capacity}. Set a capacity of ${roundedCount(Math.max(rows, trainingRows / (1 - HELD_OUT_FRACTION)))} or more.`,
 		{ capacity },
 	);
 }

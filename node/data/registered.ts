@@ -52,6 +52,8 @@ export const registeredSchema = z.strictObject({
 	safeHarbor: z.literal(true).optional(),
 	trainingRows: z.int(),
 	heldOutRows: z.int(),
+	/** The exact number of persons in each part, if the schema names a person. */
+	persons: z.strictObject({ training: z.int(), heldOut: z.int() }).optional(),
 	columns: z.array(z.string()),
 	addedAt: z.string(),
 	/** The location of a streamed dataset. */

@@ -12,7 +12,8 @@ import { type RegisteredDataset, scaledSplit, splitKind, splitOf } from "./regis
 type Declared = Pick<RegisteredDataset, "description" | "capacity">;
 
 /** The kind of split to try for a dataset without a history. The survey finds out whether it is too large to count. */
-export function newSplit({ capacity }: Declared): SplitKind {
+export function newSplit({ capacity, description }: Declared): SplitKind {
+	if (description.person !== undefined) return "person";
 	const declared = publicSizes({ trainingRows: 0, heldOutRows: 0, capacity });
 	return declared.trainingRows > MAX_COUNTED_TRAINING_ROWS ? "cells" : "occurrences";
 }
@@ -22,6 +23,7 @@ export function newSplit({ capacity }: Declared): SplitKind {
  * schema.
  */
 export function nextSplit(earlier: RegisteredDataset | undefined, added: Declared): SplitKind {
+	if (added.description.person !== undefined) return "person";
 	if (earlier !== undefined && splitOf(earlier) === scaledSplit(added.description)) return "scaled";
 	return earlier !== undefined && splitKind(earlier) === "raw" ? "raw" : newSplit(added);
 }

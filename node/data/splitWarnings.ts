@@ -20,7 +20,7 @@ export function splitWarnings(
 	earlier: RegisteredDataset | undefined,
 ): string[] {
 	const kind = splitKind(dataset);
-	if (kind === "occurrences") return [];
+	if (kind === "occurrences" || kind === "person") return [];
 	const cause =
 		kind === "cells"
 			? `its public size is above ${MAX_COUNTED_TRAINING_ROWS.toLocaleString("en-US")} training rows`

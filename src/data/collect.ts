@@ -7,6 +7,8 @@ import type { CodedRecords } from "./dataset.ts";
 import { FeatureEncoder } from "./features/featureEncoder.ts";
 import { keyColumnsOf } from "./features/keyColumns.ts";
 import { matchesNobody } from "./keys/fields.ts";
+import { PERSON_WORDS } from "./persons/personIds.ts";
+import { groupedByPerson } from "./persons/personOrder.ts";
 import type { DatasetSchema } from "./schema.ts";
 import type { SplitDataset } from "./split/partition.ts";
 import { changed, isLegacySplit, type Split } from "./split/split.ts";
@@ -14,7 +16,7 @@ import { changed, isLegacySplit, type Split } from "./split/split.ts";
 const BLOCK_ROWS = 2048;
 
 /**
- * Loads the encoded training and test sets into shared memory.
+ * Loads the encoded training and test sets into shared memory. Under a split by person, rows are grouped by person.
  * @throws AlthingError `data.changed` if their sizes differ from those at registration, `data.pass_ended`
  */
 export async function collectParts(request: {
@@ -30,6 +32,7 @@ export async function collectParts(request: {
 	const { inputs } = new FeatureEncoder(description.features);
 	const columns = inputs.length === source.columns.length ? source.columns : inputs;
 	const labelNames = description.label.kind === "class" ? description.label.classes : [];
+	const persons = split.kind === "person" ? new PersonsOfParts(trainingRows, heldOutRows) : undefined;
 	const roomFor = (rows: number) => ({
 		features: sharedFloats(rows * inputs.length),
 		labels: sharedFloats(rows),
@@ -63,9 +66,35 @@ export async function collectParts(request: {
 		onLot: (lot) => {
 			lots[drawn++] = lot;
 		},
+		...(persons && { onPerson: (person, part) => persons.add(person, part) }),
 		...(signal === undefined ? {} : { signal }),
 	});
-	return isLegacySplit(split.kind) ? parts : { ...parts, train: { ...parts.train, lots } };
+	const withLots = isLegacySplit(split.kind) ? parts : { ...parts, train: { ...parts.train, lots } };
+	return persons?.grouped(withLots) ?? withLots;
+}
+
+/** The person of each row of both parts, in the order of a pass. */
+class PersonsOfParts {
+	readonly #parts: Record<Part, { readonly words: Uint32Array; filled: number }>;
+
+	constructor(trainingRows: number, heldOutRows: number) {
+		const roomFor = (rows: number) => ({ words: new Uint32Array(rows * PERSON_WORDS), filled: 0 });
+		this.#parts = { train: roomFor(trainingRows), heldOut: roomFor(heldOutRows) };
+	}
+
+	/** Drops persons beyond the expected rows: the pass then fails with `data.changed`. */
+	add(person: Uint32Array, part: Part): void {
+		const room = this.#parts[part];
+		if (room.filled < room.words.length) room.words.set(person, room.filled);
+		room.filled += PERSON_WORDS;
+	}
+
+	grouped({ train, heldOut }: SplitDataset): SplitDataset {
+		return {
+			train: groupedByPerson(train, this.#parts.train.words, SharedArrayBuffer),
+			heldOut: groupedByPerson(heldOut, this.#parts.heldOut.words, SharedArrayBuffer),
+		};
+	}
 }
 
 /** Allocates floats that threads can read without copying. */
@@ -74,18 +103,20 @@ export function sharedFloats(length: number): Float32Array {
 }
 
 /**
- * Loads all records in source order as unscaled codes (features/featureEncoder.ts), for `prepare` and
- * queries. Keys are collected and checked only if `key` is given.
+ * Loads all records as unscaled codes (features/featureEncoder.ts), for `prepare` and queries. They are grouped by
+ * person if the source has persons, and otherwise in source order. Keys are collected and checked only if `key` is
+ * given.
  * @throws AlthingError `data.duplicate_key`, except for placeholder keys such as NA
  */
 export async function collectRecords(
 	source: RecordSource,
-	{ label, key }: Pick<DatasetSchema, "label" | "key">,
+	{ label, key, person }: Pick<DatasetSchema, "label" | "key" | "person">,
 	signal?: AbortSignal,
 ): Promise<CodedRecords> {
 	const width = source.columns.length;
 	const features: Float64Array[] = [];
 	const labels: Float64Array[] = [];
+	const persons: Uint32Array[] = [];
 	const keys: string[] = [];
 	const seen = new Set<string>();
 	let rows = 0;
@@ -95,6 +126,7 @@ export async function collectRecords(
 			for (let row = 0; row < chunk.rows; row++) block[row * width + column] = codes[row]!;
 		features.push(block);
 		labels.push(chunk.labels.slice(0, chunk.rows));
+		if (chunk.persons !== undefined) persons.push(chunk.persons.slice(0, chunk.rows * PERSON_WORDS));
 		rows += chunk.rows;
 		if (key === undefined) continue;
 		for (const one of chunk.keys ?? []) {
@@ -103,18 +135,20 @@ export async function collectRecords(
 			keys.push(one);
 		}
 	}
-	return {
-		features: joined(features, rows * width),
-		labels: joined(labels, rows),
+	const records = {
+		features: joined(features, new Float64Array(rows * width)),
+		labels: joined(labels, new Float64Array(rows)),
 		rows,
 		columns: source.columns,
 		labelNames: label.kind === "class" ? label.classes : [],
 		...(key === undefined ? {} : { keys }),
 	};
+	// A source without rows yields no chunk, so only the schema shows that it has persons.
+	if (persons.length === 0 && (person === undefined || rows > 0)) return records;
+	return groupedByPerson(records, joined(persons, new Uint32Array(rows * PERSON_WORDS)));
 }
 
-function joined(parts: readonly Float64Array[], length: number): Float64Array {
-	const whole = new Float64Array(length);
+function joined<Values extends Float64Array | Uint32Array>(parts: readonly Values[], whole: Values): Values {
 	let at = 0;
 	for (const part of parts) {
 		whole.set(part, at);

@@ -2,7 +2,7 @@
  * Derives column names and their order from a schema, for files without a header and for prediction inputs.
  */
 
-import { keyColumnsOf } from "./features/keyColumns.ts";
+import { idColumnsOf } from "./features/keyColumns.ts";
 import { normalText } from "./features/text.ts";
 import type { DatasetSchema } from "./schema.ts";
 
@@ -14,12 +14,12 @@ export function positionalName(place: number): string {
 	return `V${place + 1}`;
 }
 
-/** The columns that a schema reads by name: its features, its label and its key. */
-export function columnsNamed({ features, label, key }: DatasetSchema): string[] {
+/** The columns that a schema reads by name: its features, its label, its key and its person. */
+export function columnsNamed({ features, label, key, person }: DatasetSchema): string[] {
 	return [
 		...("columns" in features ? features.columns.map(({ name }) => name) : []),
 		...(label.kind === "none" ? [] : [label.column]),
-		...keyColumnsOf({ key }),
+		...idColumnsOf({ key, person }),
 	].map(normalText);
 }
 
@@ -35,13 +35,14 @@ export function statesOrder(description: DatasetSchema): boolean {
 
 /**
  * Returns the column order of a headerless file: `columnOrder`, or else the schema's features followed by the
- * label. Returns undefined for a schema that only counts its features or has a key, because labels and keys
- * come first as often as last.
+ * label. Returns undefined for a schema that only counts its features or has a key or person, because
+ * these columns and labels come first as often as last.
  */
 function columnOrderOf(description: DatasetSchema): readonly string[] | undefined {
-	const { columnOrder, features, key } = description;
+	const { columnOrder, features } = description;
 	if (columnOrder !== undefined) return columnOrder;
-	const isImplied = "columns" in features && key === undefined && !isPositional(description);
+	const isImplied =
+		"columns" in features && idColumnsOf(description).length === 0 && !isPositional(description);
 	return isImplied ? columnsNamed(description) : undefined;
 }
 
@@ -55,15 +56,15 @@ export function headerlessNames(description: DatasetSchema, count: number): read
 	return Array.from({ length: count }, (_, place) => positionalName(place));
 }
 
-/** Returns the schema for prediction inputs, in which the label and key columns are optional and ignored. */
+/** Returns the schema for prediction inputs, in which the label, key and person columns are optional and ignored. */
 export function unlabelled(description: DatasetSchema): DatasetSchema {
-	const { label, key, ignore = [], ...described } = description;
-	const others = [...(label.kind === "none" ? [] : [label.column]), ...keyColumnsOf({ key })];
+	const { label, key, person, ignore = [], ...described } = description;
+	const others = [...(label.kind === "none" ? [] : [label.column]), ...idColumnsOf({ key, person })];
 	const columnOrder = columnOrderOf(description)?.slice();
 	return {
 		...described,
 		...(columnOrder && { columnOrder }),
 		label: { kind: "none" },
-		ignore: [...ignore, ...others],
+		ignore: [...new Set([...ignore, ...others])],
 	};
 }

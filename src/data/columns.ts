@@ -28,7 +28,10 @@ export interface ColumnChunk {
 	readonly cells?: readonly Float64Array[];
 	/** One key per record, if the schema has a key. A missing key is empty. */
 	readonly keys?: readonly string[];
-	/** If the schema names a person, a keyed 128-bit hash of each record's person: rows x 4 words, row-major. */
+	/**
+	 * If the schema names a person, a 128-bit hash of each record's person (persons/personIds.ts): rows x 4 words,
+	 * row-major. It is the same in every pass and as sensitive as the id, and needs no {@link decode}.
+	 */
 	readonly persons?: Uint32Array;
 	/** Only in a lazy pass: must be called for a row before any of its codes is read. */
 	readonly decode?: (row: number) => void;

@@ -91,7 +91,7 @@ export const datasetSchemaShape = z
 			),
 		features: featuresSchema.describe("The columns that models use as inputs."),
 	})
-	.superRefine(({ label, key, ignore = [], features }, { addIssue }) => {
+	.superRefine(({ label, key, person, ignore = [], features }, { addIssue }) => {
 		if (label.kind === "class" && label.otherwise !== undefined && !label.classes.includes(label.otherwise))
 			addIssue({ code: "custom", path: ["label", "otherwise"], message: "must be one of the classes" });
 		// Refinements also run after other checks fail, so `columns` may not have been transformed yet.
@@ -112,6 +112,13 @@ export const datasetSchemaShape = z
 				});
 			seen.add(name);
 		}
+		const personUse = uses.find(({ name }) => person !== undefined && name === normalText(person))?.path[0];
+		if (personUse === "label" || personUse === "features")
+			addIssue({
+				code: "custom",
+				path: ["person"],
+				message: `column "${person}" identifies persons, so it cannot be a feature or the label`,
+			});
 	});
 
 export type DatasetSchema = z.infer<typeof datasetSchemaShape>;

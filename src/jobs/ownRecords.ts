@@ -4,8 +4,14 @@ import type { DatasetSchema } from "../data/schema.ts";
 
 /** A dataset registered at this organization. Its sizes are public upper bounds, not exact counts. */
 export interface OwnRecords {
+	/** The public sizes of both parts. They count persons if the schema names a person. */
 	readonly trainingRows: number;
 	readonly heldOutRows: number;
+	/**
+	 * If the schema names a person, the rounded number of rows. One person can change it, so only a job without DP may
+	 * use it, and must disclose it.
+	 */
+	readonly publicRows?: number | undefined;
 	readonly description: DatasetSchema;
 	/** The names of the feature columns in its file. */
 	readonly columns?: readonly string[];

@@ -14,6 +14,12 @@ function labelsBeside(images: string): string {
 
 /** @throws AlthingError `data.*` for either file, `data.wrong_feature_count` */
 export function openIdx(path: string, description: DatasetSchema): RecordSource {
+	if (description.person !== undefined)
+		throw new AlthingError(
+			"data.missing_person_column",
+			`Data file ${path} is in the IDX format, which has no column for the person. Convert it to Parquet or CSV.`,
+			{ column: description.person },
+		);
 	const labelsPath = labelsBeside(path);
 	if (labelsPath === path)
 		throw new AlthingError(

@@ -9,6 +9,7 @@ import type { Floats } from "../../../src/data/dataset.ts";
 import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
 import { BETWEEN_KEY_COLUMNS } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
+import { type PersonColumn, personHashes } from "../../../src/data/persons/personIds.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { type Asked, ColumnPlan } from "./columnPlan.ts";
 import { columnCodes } from "./columns/columnCodes.ts";
@@ -18,7 +19,7 @@ import { engineChunks } from "./engine/engineChunks.ts";
 import { type LockedEngine, sqlText } from "./engine/lockedEngine.ts";
 import { describedColumns } from "./engine/rowNames.ts";
 import { inOrderOfNames, labelColumn, type Table } from "./engine/table.ts";
-import { tableTexts, textSql } from "./engine/tableTexts.ts";
+import { isNumeric, tableTexts, textSql } from "./engine/tableTexts.ts";
 
 const ENGINE_CHUNK_ROWS = bindings.vector_size();
 
@@ -27,7 +28,7 @@ export interface TableSourceOptions {
 	readonly raw: boolean;
 	/** Whether to return {@link ColumnChunk.cells}. */
 	readonly cells?: boolean;
-	/** Read only the key columns. */
+	/** Read only the key and person columns. */
 	readonly keysOnly?: boolean;
 	/** The formats detected at registration. */
 	readonly formats?: DecidedFormats | undefined;
@@ -50,6 +51,7 @@ export class TableSource implements RecordSource {
 	readonly #cells: readonly number[];
 	readonly #rooms: number;
 	readonly #key: string | undefined;
+	readonly #person: (PersonColumn & { readonly sql: string }) | undefined;
 	#closed = false;
 
 	/** @throws AlthingError `data.wrong_columns` and the like: see sourceColumns */
@@ -72,6 +74,7 @@ export class TableSource implements RecordSource {
 		this.#features = features.map(({ place, as }) => plan.code(place, as));
 		this.#label = label && plan.code(label.place, labelColumn(description));
 		this.#key = keys.length === 0 ? undefined : keys.join(` || ${sqlText(BETWEEN_KEY_COLUMNS)} || `);
+		this.#person = described.person && personColumn(table, described.person.place);
 		const byName = inOrderOfNames(names);
 		this.allColumns = byName.map(({ name }) => name);
 		this.allPlaces = byName.map(({ place }) => place);
@@ -111,15 +114,23 @@ export class TableSource implements RecordSource {
 			const within = `${seekable.place} BETWEEN ${first} AND ${first + rows - 1}`;
 			const part = { ...this.#table, from: `${seekable.from} WHERE ${within}`, records: rows };
 			let read = 0;
-			for await (const chunk of this.#chunksOf(part, room, lazy)) {
+			for await (const chunk of this.#chunksOf(part, room, lazy, first)) {
 				yield { ...chunk, first: first + read };
 				read += chunk.rows;
 			}
 		}
 	}
 
-	async *#chunksOf(table: Table, room: readonly Floats[], lazy: boolean): AsyncIterable<ColumnChunk> {
-		const wanted = [...this.#asked.map(({ sql }) => sql), ...(this.#key === undefined ? [] : [this.#key])];
+	/** @param first the index of the table's first record in the source */
+	async *#chunksOf(
+		table: Table,
+		room: readonly Floats[],
+		lazy: boolean,
+		first = 0,
+	): AsyncIterable<ColumnChunk> {
+		const person = this.#person;
+		const ids = [this.#key, person?.sql].filter((sql) => sql !== undefined);
+		const wanted = [...this.#asked.map(({ sql }) => sql), ...ids];
 		const columns = this.#asked.map(({ reader, into }) => ({
 			reader,
 			codes: into.map((place) => room[place]!),
@@ -129,6 +140,7 @@ export class TableSource implements RecordSource {
 			const keys = this.#key && bindings.data_chunk_get_vector(chunk, this.#asked.length);
 			return {
 				rows,
+				personIds: person ? textsOf(bindings.data_chunk_get_vector(chunk, wanted.length - 1), rows) : [],
 				columns: this.#features.map((place) => room[place] as Float64Array),
 				labels: this.#label === undefined ? new Float64Array(rows) : (room[this.#label] as Float64Array),
 				...(this.#raw.length === 0 ? {} : { raw: this.#raw.map((place) => room[place] as Float32Array) }),
@@ -138,7 +150,10 @@ export class TableSource implements RecordSource {
 				...(keys ? { keys: textsOf(keys, rows).map(normalText) } : {}),
 			};
 		});
-		for await (const chunk of chunks) {
+		let read = first;
+		for await (const { personIds, ...codes } of chunks) {
+			const chunk = person ? { ...codes, persons: personHashes(personIds, person, read) } : codes;
+			read += chunk.rows;
 			if (!lazy) decodeNumbers(0, chunk.rows, columns);
 			yield lazy ? { ...chunk, decode: (row) => decodeNumbers(row, row + 1, columns) } : chunk;
 		}
@@ -153,6 +168,12 @@ export class TableSource implements RecordSource {
 		this.#closed = true;
 		this.#engine.close();
 	}
+}
+
+function personColumn(table: Table, place: number): PersonColumn & { readonly sql: string } {
+	const column = table.columns[place]!;
+	const type = column.type === "FLOAT" ? "float32" : isNumeric(column) ? "number" : "text";
+	return { source: table.name, name: column.name, type, sql: textSql(column) };
 }
 
 type Copied = Pick<Asked, "reader"> & { readonly codes: readonly Floats[] };

@@ -2,6 +2,7 @@
 
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { PersonCounts } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { SplitKind } from "../../../src/data/split/split.ts";
@@ -94,10 +95,12 @@ export interface Surveyed {
 	/** The digests stored with a registered dataset. */
 	readonly content: string;
 	readonly fingerprint: string;
-	/** Absent for a legacy split. */
+	/** Absent for a legacy split and a split by person. */
 	readonly occurrences?: { readonly assignment: string; readonly repeatedRows: number };
 	readonly trainingRows: number;
 	readonly heldOutRows: number;
+	/** Present for a split by person. */
+	readonly persons?: PersonCounts;
 	readonly summary: DataSummary;
 	/** The sketch, present if a sketch key was given. */
 	readonly sketch: Sketch | undefined;

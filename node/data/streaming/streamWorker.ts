@@ -103,8 +103,8 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 			return { result: { kind: "collected", parts: await reading(task.set, collect, { needsSplit: true }) } };
 		}
 		case "records": {
-			const { label, key } = task.set.description;
-			const wanted = task.withKeys ? { label, key } : { label };
+			const { label, key, person } = task.set.description;
+			const wanted = task.withKeys ? { label, key, person } : { label, person };
 			const records = await reading(task.set, (source) => collectRecords(source, wanted, signal));
 			const buffers = [records.features.buffer, records.labels.buffer] as ArrayBuffer[];
 			return { result: { kind: "records", records }, transfer: buffers };

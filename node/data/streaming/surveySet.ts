@@ -8,6 +8,8 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
+import { caseless } from "../../../src/data/features/text.ts";
+import { PersonSurvey } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isLegacySplit, splitterOf } from "../../../src/data/split/split.ts";
 import { SplitSurvey } from "../../../src/data/split/splitSurvey.ts";
@@ -45,6 +47,7 @@ async function surveyAt(
 		const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
 		const splitSurvey = new SplitSurvey(split);
 		const rawSplitter = kind === "raw" ? splitterOf(split, source, description) : undefined;
+		const personSurvey = kind === "person" ? new PersonSurvey(split) : undefined;
 		const keys = new KeyTally();
 		let rawHeldOutRows = 0;
 		let sketch: SketchBuilder | undefined;
@@ -53,26 +56,35 @@ async function surveyAt(
 			if (sketchKey !== undefined) sketch ??= new SketchBuilder(sketchKey, source, raw.length);
 			sketch?.add(raw, rows);
 			splitSurvey.add(chunk);
-			keys.add(chunk.keys ?? []);
+			personSurvey?.add(chunk);
+			if (description.person === undefined) keys.add(chunk.keys ?? []);
 			for (let row = 0; row < rows; row++) if (rawSplitter?.isHeldOut(chunk, row)) rawHeldOutRows++;
 		});
 		requireRecords(source, location, summary, description);
 		const found = splitSurvey.finish();
 		const allColumns = digestOfNames(source.allColumns);
 		const cellColumns = digestOfNames(source.cellColumns ?? source.allColumns);
-		const parts = isLegacySplit(kind)
+		const byPerson = personSurvey?.finish();
+		const parts = byPerson
 			? {
 					split: kind,
-					dealtBy: allColumns,
-					heldOutRows:
-						kind === "raw" ? rawHeldOutRows : await heldOutOfScaled(source, description, key, signal),
+					dealtBy: digestOfNames([caseless(description.person!)]),
+					heldOutRows: byPerson.heldOutRows,
+					persons: byPerson.persons,
 				}
-			: {
-					split: found.kind,
-					dealtBy: cellColumns,
-					heldOutRows: found.heldOutRows,
-					occurrences: { assignment: found.assignment, repeatedRows: found.repeatedRows },
-				};
+			: isLegacySplit(kind)
+				? {
+						split: kind,
+						dealtBy: allColumns,
+						heldOutRows:
+							kind === "raw" ? rawHeldOutRows : await heldOutOfScaled(source, description, key, signal),
+					}
+				: {
+						split: found.kind,
+						dealtBy: cellColumns,
+						heldOutRows: found.heldOutRows,
+						occurrences: { assignment: found.assignment, repeatedRows: found.repeatedRows },
+					};
 		// The file must not have changed while it was counted.
 		await requireUnchanged(location);
 		const repeated = keys.finish();
@@ -84,7 +96,7 @@ async function surveyAt(
 			fingerprint: `${cellColumns}/${summary.rows}/${found.fingerprint}`,
 			trainingRows: summary.rows - parts.heldOutRows,
 			summary: withWarnings(
-				summary,
+				{ ...summary, ...(byPerson && { persons: byPerson.summary }) },
 				repeated ? [repeatedKeyWarning(keyColumnsOf(description).join(", "), repeated)] : [],
 			),
 			sketch: sketch?.finish(),

@@ -7,7 +7,8 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
-import { RecordShaper, type RecordSource } from "../columns.ts";
+import { type ColumnChunk, RecordShaper, type RecordSource } from "../columns.ts";
+import { personAt } from "../persons/personHash.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { participationPlace } from "../split/participation.ts";
 import { changed, type SplitKind, type Splitter, splitterOf } from "../split/split.ts";
@@ -59,6 +60,8 @@ export interface PassRequest {
 	readonly count?: boolean;
 	/** Receives the {@link Splitter.lot} of each training record that is inspected. */
 	readonly onLot?: (lot: number) => void;
+	/** Receives the words of {@link ColumnChunk.persons} for each record that is inspected. */
+	readonly onPerson?: (person: Uint32Array, part: Part) => void;
 	/** Ends the pass early. */
 	readonly signal?: AbortSignal;
 	/** Receives the number of records read so far. */
@@ -105,8 +108,7 @@ export async function passOver(request: PassRequest): Promise<PassResult> {
 	let base = 0;
 	const parts = request.partsBy === undefined ? undefined : await source.parts?.();
 	for await (const chunk of source.chunks(parts && shuffled(parts, request.partsBy!), { lazy: !all })) {
-		if (request.signal?.aborted)
-			throw new AlthingError("data.pass_ended", `The pass over ${source.name} was canceled.`);
+		if (request.signal?.aborted) throw passEnded(source.name);
 		const end = base + chunk.rows;
 		const first = chunk.first ?? base;
 		for (let row = all ? base : choice!.next; row < end; row = all ? row + 1 : choice!.next) {
@@ -116,6 +118,7 @@ export async function passOver(request: PassRequest): Promise<PassResult> {
 			seen++;
 			if (heldOut) heldOutRows++;
 			else if (request.onLot && splitter.lot) request.onLot(splitter.lot());
+			request.onPerson?.(personAt(chunk, row - base), heldOut ? "heldOut" : "train");
 			choice?.visit(row, record, label, heldOut ? undefined : batches);
 			for (const block of blocks)
 				if (heldOut === (block.part === "heldOut") && block.add(record, label)) await block.flush();
@@ -148,8 +151,12 @@ export async function* chunksUntil<Chunk>(
 	} finally {
 		signal?.removeEventListener("abort", interrupt);
 	}
-	if (signal?.aborted)
-		throw new AlthingError("data.pass_ended", `The pass over ${source.name} was canceled.`);
+	if (signal?.aborted) throw passEnded(source.name);
+}
+
+/** Returns the error for a pass whose signal has aborted. */
+export function passEnded(source: string): AlthingError {
+	return new AlthingError("data.pass_ended", `The pass over ${source} was canceled.`);
 }
 
 /** Decides which steps select a record. */

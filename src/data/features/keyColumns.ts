@@ -1,4 +1,5 @@
-/** The columns that form a record's key. */
+/** The columns that identify a record and its person. */
+import { normalText } from "./text.ts";
 
 /** Joins the cells of several key columns into one key: the ASCII unit separator. */
 export const BETWEEN_KEY_COLUMNS = "\u001f";
@@ -10,4 +11,13 @@ export function keyColumnsOf({
 	readonly key?: string | readonly string[] | undefined;
 }): readonly string[] {
 	return typeof key === "string" ? [key] : key;
+}
+
+/** The names of a schema's key columns, followed by its person column unless that is one of them. */
+export function idColumnsOf(
+	schema: Parameters<typeof keyColumnsOf>[0] & { readonly person?: string | undefined },
+): readonly string[] {
+	const keys = keyColumnsOf(schema);
+	const { person } = schema;
+	return person === undefined || keys.map(normalText).includes(normalText(person)) ? keys : [...keys, person];
 }

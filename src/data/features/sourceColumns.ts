@@ -2,7 +2,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { columnsOf, type FeatureColumn, type Features } from "./featureColumns.ts";
-import { keyColumnsOf } from "./keyColumns.ts";
+import { idColumnsOf, keyColumnsOf } from "./keyColumns.ts";
 import { caseless, normalText } from "./text.ts";
 
 /** The maximum number of columns of each kind that an error lists. */
@@ -14,6 +14,7 @@ interface SchemaColumns {
 	readonly features: Features;
 	readonly label: { readonly kind: "none" } | { readonly kind: "class" | "number"; readonly column: string };
 	readonly key?: string | readonly string[] | undefined;
+	readonly person?: string | undefined;
 	readonly ignore?: readonly string[] | undefined;
 }
 
@@ -30,6 +31,7 @@ export interface SourceColumns {
 	readonly label: IndexedColumn | undefined;
 	/** The key columns in schema order; empty if the schema has no key. */
 	readonly keys: readonly IndexedColumn[];
+	readonly person: IndexedColumn | undefined;
 }
 
 /**
@@ -38,29 +40,35 @@ export interface SourceColumns {
  * @param source the name used in errors, such as `Data file /srv/patients.csv`
  * @throws AlthingError `data.wrong_columns` listing all missing, extra or renamed columns;
  *   `data.duplicate_column`; and for a positional schema, `data.wrong_feature_count`,
- *   `data.missing_label_column`, `data.missing_key_column`
+ *   `data.missing_label_column`, `data.missing_key_column`, `data.missing_person_column`
  */
 export function sourceColumns(
 	description: SchemaColumns,
 	header: readonly string[],
 	source = "The file",
 ): SourceColumns {
-	const { features, label, ignore = [] } = description;
+	const { features, label, person, ignore = [] } = description;
 	const keys = keyColumnsOf(description);
 	const labels = label.kind === "none" ? [] : [label.column];
+	const others = [...labels, ...idColumnsOf(description)].map(normalText);
+	// The person column may also be listed under `ignore`, and is read all the same.
+	const ignored = new Set(ignore.map(normalText).filter((name) => name !== normalText(person ?? "")));
 	const names = inTheirCase(header.map(normalText), [
 		...("columns" in features ? features.columns.map(({ name }) => name) : []),
-		...[...labels, ...keys, ...ignore].map(normalText),
+		...others,
+		...ignored,
 	]);
-	const ignored = new Set(ignore.map(normalText));
 	requireDistinct(header, ignored, source);
 	const places = firstIndices(names);
 	const placed = (name: string): IndexedColumn | undefined => {
 		const place = places.get(normalText(name));
 		return place === undefined ? undefined : { place, name: header[place]! };
 	};
-	const labelAndKeys = () => ({ label: labels.map(placed)[0], keys: keys.map((name) => placed(name)!) });
-	const others = [...labels, ...keys].map(normalText);
+	const labelAndIds = () => ({
+		label: labels.map(placed)[0],
+		keys: keys.map((name) => placed(name)!),
+		person: person === undefined ? undefined : placed(person),
+	});
 	if ("columns" in features) {
 		const wanted = new Set([...features.columns.map(({ name }) => name), ...others]);
 		const missing = [...wanted].filter((name) => !places.has(name));
@@ -75,11 +83,12 @@ export function sourceColumns(
 				name: column.name,
 				as: column,
 			})),
-			...labelAndKeys(),
+			...labelAndIds(),
 		};
 	}
 	for (const column of labels) requireColumn(names, column, "label", source);
 	for (const column of keys) requireColumn(names, column, "key", source);
+	if (person !== undefined) requireColumn(names, person, "person", source);
 	const taken = header.flatMap((name, place) =>
 		others.includes(names[place]!) || ignored.has(names[place]!) ? [] : [{ place, name }],
 	);
@@ -87,7 +96,7 @@ export function sourceColumns(
 	const columns = columnsOf(features);
 	return {
 		features: taken.map((column, i) => ({ ...column, as: { ...columns[i]!, name: column.name } })),
-		...labelAndKeys(),
+		...labelAndIds(),
 	};
 }
 
@@ -118,16 +127,22 @@ function firstIndices(names: readonly string[]): Map<string, number> {
 	return new Map(names.map((name, place) => [name, place] as const).reverse());
 }
 
-/** @throws AlthingError `data.missing_label_column`, `data.missing_key_column` */
+const MISSING_COLUMN = {
+	label: "data.missing_label_column",
+	key: "data.missing_key_column",
+	person: "data.missing_person_column",
+} as const;
+
+/** @throws AlthingError with the code in {@link MISSING_COLUMN} */
 function requireColumn(
 	header: readonly string[],
 	column: string,
-	purpose: "label" | "key",
+	purpose: keyof typeof MISSING_COLUMN,
 	source: string,
 ): void {
 	if (header.includes(normalText(column))) return;
 	throw new AlthingError(
-		purpose === "label" ? "data.missing_label_column" : "data.missing_key_column",
+		MISSING_COLUMN[purpose],
 		`${source} has no column "${column}" for the ${purpose}. Its header has: ${header.join(", ")}. Name one of these as the ${purpose} column.`,
 		{ column },
 	);

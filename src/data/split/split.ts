@@ -7,12 +7,15 @@
  * them then removes the last number, and their read order does not matter, provided that no job can
  * distinguish them. Equal canonical cells do not ensure that, because `01` and `1` may be different
  * categories. Rows therefore share a counter only if their codes are also equal.
+ *
+ * If the schema names a person, only the person is hashed, so that all rows of a person are in one part.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import { type ColumnChunk, RecordShaper, type RecordSource } from "../columns.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
+import { personHash } from "../persons/personHash.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { heldOutTest, heldOutThreshold } from "./partition.ts";
 import { onePattern, RowHashes } from "./rowHashes.ts";
@@ -22,10 +25,11 @@ import { onePattern, RowHashes } from "./rowHashes.ts";
  * - `occurrences`: the canonical cells and the occurrence number.
  * - `cells`: the same, with the number 0 for every row. For datasets that are too large to count, and a faster way to
  *   the same split for those without identical rows.
+ * - `person`: the id of the row's person.
  * - `raw`: the float32 raw codes, for datasets that earlier releases registered.
  * - `scaled`: the model inputs, for datasets of release 0.1.
  */
-export type SplitKind = "occurrences" | "cells" | "raw" | "scaled";
+export type SplitKind = "occurrences" | "cells" | "person" | "raw" | "scaled";
 
 export interface Split {
 	readonly kind: SplitKind;
@@ -40,7 +44,7 @@ export function isLegacySplit(kind: SplitKind): kind is "raw" | "scaled" {
 
 /** Returns the extra codes that a source must yield for this kind of split. */
 export function neededFor(kind: SplitKind): { readonly raw: boolean; readonly cells: boolean } {
-	return { raw: kind === "raw", cells: !isLegacySplit(kind) };
+	return { raw: kind === "raw", cells: kind === "occurrences" || kind === "cells" };
 }
 
 /** Assigns the rows of one pass to the training or test set. */
@@ -62,6 +66,7 @@ export function splitterOf(
 	source: Pick<RecordSource, "name" | "columns">,
 	description: DatasetSchema,
 ): Splitter {
+	if (split.kind === "person") return personSplitter(split);
 	if (split.kind === "raw") return rawSplitter(split);
 	return split.kind === "scaled"
 		? scaledSplitter(split, source, description)
@@ -75,6 +80,32 @@ export function changed(source: string): AlthingError {
 		`${source} has changed since it was registered. Remove the dataset and add it again. It keeps its split key and its budget.`,
 		{ source },
 	);
+}
+
+/** The split of kind `person`. All rows of a person share their part and their lot. */
+export function personSplitter({ key, heldOutFraction }: Omit<Split, "kind">): Required<Splitter> {
+	const threshold = heldOutThreshold(heldOutFraction);
+	const split = personHash("althing/person-split/1", key);
+	const lot = personHash("althing/person-lot/1", key);
+	let lastChunk: Pick<ColumnChunk, "persons"> = {};
+	let lastRow = 0;
+	return {
+		needsEveryRow: false,
+		isHeldOut(chunk, row) {
+			lastChunk = chunk;
+			lastRow = row;
+			return split(chunk, row) < threshold;
+		},
+		lot: () => lot(lastChunk, lastRow) >>> 0,
+	};
+}
+
+/** Selects the rows of the training or test set, for one pass. */
+export function rowsOfPart(
+	splitter: Splitter,
+	part: "train" | "heldOut",
+): (chunk: ColumnChunk, row: number) => boolean {
+	return (chunk, row) => splitter.isHeldOut(chunk, row) === (part === "heldOut");
 }
 
 function cellSplitter({ kind, key, heldOutFraction }: Split, source: string): Splitter {

@@ -6,6 +6,7 @@
 import { chunksUntil } from "../batches/streamedPass.ts";
 import type { ColumnChunk, RecordSource } from "../columns.ts";
 import { columnsOf, dayBounds, type FeatureColumn } from "../features/featureColumns.ts";
+import type { PersonSummary } from "../persons/personSurvey.ts";
 import { type LineFinder, placeNamer, RecordTally } from "../recordTally.ts";
 import type { DatasetSchema } from "../schema.ts";
 
@@ -31,6 +32,8 @@ export interface ColumnSummary {
 export interface DataSummary {
 	readonly rows: number;
 	readonly columns: readonly ColumnSummary[];
+	/** Present if the schema names a person. */
+	readonly persons?: PersonSummary;
 	/** Classes of the public list that no record has. */
 	readonly unseenClasses: readonly string[];
 	/** Readings that the operator should check. */

@@ -8,6 +8,7 @@ import type { DecidedFormats } from "../../../../src/data/features/columnFormat.
 import { BETWEEN_KEY_COLUMNS } from "../../../../src/data/features/keyColumns.ts";
 import type { SourceColumns } from "../../../../src/data/features/sourceColumns.ts";
 import { normalText } from "../../../../src/data/features/text.ts";
+import { personHashes } from "../../../../src/data/persons/personIds.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { canonicalText } from "../../files/canonicalCell.ts";
 import { columnCodes } from "../columns/columnCodes.ts";
@@ -142,20 +143,22 @@ class PostgresSource implements RecordSource {
 	}
 
 	chunks(): AsyncIterable<ColumnChunk> {
-		return this.#pass((rows) => this.#chunkOf(rows));
+		return this.#pass((rows, first) => this.#chunkOf(rows, first));
 	}
 
-	async *#pass<Chunk>(chunkOf: (rows: readonly (readonly Cell[])[]) => Chunk): AsyncIterable<Chunk> {
+	async *#pass<Chunk>(
+		chunkOf: (rows: readonly (readonly Cell[])[], first: number) => Chunk,
+	): AsyncIterable<Chunk> {
 		const { client, query, name } = this.#opened;
 		try {
 			await client.query(`DECLARE records NO SCROLL CURSOR FOR ${query}`);
-			for (;;) {
+			for (let first = 0; ; first += FETCHED_ROWS) {
 				const { rows } = await client.query<Cell[]>({
 					text: `FETCH FORWARD ${FETCHED_ROWS} FROM records`,
 					rowMode: "array",
 				});
 				if (rows.length === 0) break;
-				yield chunkOf(rows);
+				yield chunkOf(rows, first);
 			}
 			await client.query("CLOSE records");
 		} catch (error) {
@@ -178,8 +181,14 @@ class PostgresSource implements RecordSource {
 		return rows.map((row) => textOf(this.#opened.columns[place]!, row[place] ?? null));
 	}
 
-	#chunkOf(rows: readonly (readonly Cell[])[]): ColumnChunk {
-		const { features, label, keys } = this.#opened.wanted;
+	#personsAt(place: number, rows: readonly (readonly Cell[])[], first: number): Uint32Array {
+		const { name, type, holds } = this.#opened.columns[place]!;
+		const stored = type === "real" ? "float32" : holds === "numbers" ? "number" : "text";
+		return personHashes(this.#textsAt(place, rows), { source: this.name, name, type: stored }, first);
+	}
+
+	#chunkOf(rows: readonly (readonly Cell[])[], first: number): ColumnChunk {
+		const { features, label, keys, person } = this.#opened.wanted;
 		const keyCells = keys.map(({ place }) => this.#textsAt(place, rows));
 		const keyOf = (row: number) => normalText(keyCells.map((cells) => cells[row]).join(BETWEEN_KEY_COLUMNS));
 		const read = (place: number, code: (cell: Cell) => number) =>
@@ -191,6 +200,7 @@ class PostgresSource implements RecordSource {
 			raw: this.allPlaces.map((place) => new Float32Array(read(place, this.#raw[place]!))),
 			cells: this.#cellPlaces.map((place) => Float64Array.from(this.#textsAt(place, rows), canonicalText)),
 			...(keys.length === 0 ? {} : { keys: rows.map((_, row) => keyOf(row)) }),
+			...(person && { persons: this.#personsAt(person.place, rows, first) }),
 		};
 	}
 }

@@ -1,0 +1,27 @@
+/** Secret-keyed hashes of persons, for decisions that must depend on nothing but a person's id. */
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { SipHash } from "../../../crypto/primitives/sipHash.ts";
+import type { ColumnChunk } from "../columns.ts";
+import { noPerson } from "./drawRows.ts";
+import { PERSON_WORDS } from "./personIds.ts";
+
+/**
+ * Returns an integer in [0, 2^48) for the person of a row.
+ * @throws AlthingError `data.no_person`
+ */
+export type PersonHash = (chunk: Pick<ColumnChunk, "persons">, row: number) => number;
+
+/**
+ * Returns a view of the unkeyed hash of a row's person.
+ * @throws AlthingError `data.no_person`
+ */
+export function personAt({ persons }: Pick<ColumnChunk, "persons">, row: number): Uint32Array {
+	if (persons === undefined) throw noPerson();
+	return persons.subarray(row * PERSON_WORDS, (row + 1) * PERSON_WORDS);
+}
+
+/** @param domain separates the uses of one key */
+export function personHash(domain: string, key: Uint8Array): PersonHash {
+	const hash = new SipHash(hashFields(domain, key).subarray(0, 16));
+	return (chunk, row) => hash.uint48(personAt(chunk, row));
+}

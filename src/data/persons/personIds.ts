@@ -1,0 +1,91 @@
+/**
+ * Turns the cells of a person column into 128-bit hashes. The hash has no key, so that every reader finds the same
+ * persons. It is as sensitive as the id: the train/test split and the sketches hash it again under their secret keys.
+ *
+ * The train/test split of stored datasets is a function of the normal form, so the normal form must not change.
+ */
+import { hash } from "node:crypto";
+import { AlthingError } from "../../../crypto/error.ts";
+import { normalText } from "../features/text.ts";
+import { AS_WRITTEN, readField } from "../keys/fields.ts";
+import { restoredInteger } from "../keys/numbers.ts";
+
+/** The 32-bit words of one person's hash. */
+export const PERSON_WORDS = 4;
+
+/** How a source stores its person column. */
+export type IdType = "text" | "number" | "float32";
+
+export interface PersonColumn {
+	/** The source's name in errors. */
+	readonly source: string;
+	readonly name: string;
+	readonly type: IdType;
+}
+
+/** Matches most ids, and no placeholder or floating-point number. */
+const PLAIN = /^[A-Za-z_-]*\d[\w-]*$/;
+const PADDED_INTEGER = /^0+(?=\d+$)/;
+const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
+/** In text, this may mean thousands. A typed column has no thousands separator. */
+const THREE_ZERO_DECIMALS = /\.000$/;
+/** From here on, float32 skips integers. */
+const FLOAT32_INTEGERS = 2 ** 24;
+
+const PROBLEMS = {
+	missing: "is empty or a placeholder such as NA. Fill in the person, or remove the record",
+	shortened:
+		"is a floating-point number that has lost digits, so different persons may share it. Export the column as text",
+	unreadable: "has characters that could not be decoded. Export the file as UTF-8",
+} as const;
+
+/**
+ * Returns the form in which ids are compared, so that saving a table in another format moves nobody: `17`, `017`,
+ * `17.0` and `1.7E+01` are one person, and so is a UUID in either case.
+ */
+function normalId(cell: string, type: IdType): string | { readonly problem: keyof typeof PROBLEMS } {
+	let id = type === "text" ? normalText(cell) : cell.replace(THREE_ZERO_DECIMALS, "");
+	if (type === "float32" && Math.abs(Number(id)) >= FLOAT32_INTEGERS) return { problem: "shortened" };
+	if (!PLAIN.test(id)) {
+		const reading = readField(id, AS_WRITTEN, true);
+		if (typeof reading !== "string") return reading;
+		id = restoredInteger(id) ?? id;
+	}
+	return UUID.test(id) ? id.toLowerCase() : id.replace(PADDED_INTEGER, "");
+}
+
+/**
+ * Hashes the ids of a chunk with SHA-256.
+ * @param first the index of the chunk's first record in the source, for errors
+ * @returns cells.length x {@link PERSON_WORDS}, row-major
+ * @throws AlthingError `data.missing_person` for a cell that identifies nobody
+ */
+export function personHashes(cells: readonly string[], column: PersonColumn, first: number): Uint32Array {
+	const words = new Uint32Array(cells.length * PERSON_WORDS);
+	let digest = "";
+	for (const [row, cell] of cells.entries()) {
+		// A person's rows are often adjacent.
+		if (cell !== cells[row - 1]) {
+			const id = normalId(cell, column.type);
+			if (typeof id !== "string") throw missingPerson(column, first + row + 1, PROBLEMS[id.problem]);
+			digest = hash("sha256", `althing/person-id/1\0${id}`, "binary");
+		}
+		for (let byte = 0; byte < 4 * PERSON_WORDS; byte++)
+			words[row * PERSON_WORDS + (byte >> 2)]! |= digest.charCodeAt(byte) << (8 * (byte & 3));
+	}
+	return words;
+}
+
+function missingPerson({ source, name }: PersonColumn, record: number, problem: string): AlthingError {
+	return new AlthingError(
+		"data.missing_person",
+		`${source}, record ${record}: the cell in the person column "${name}" ${problem}.`,
+		{ source, record, column: name },
+	);
+}
+
+/** Whether the hashes that begin at two offsets, in words, are equal. */
+export function isSamePerson(one: Uint32Array, at: number, other: Uint32Array, otherAt: number): boolean {
+	for (let word = 0; word < PERSON_WORDS; word++) if (one[at + word] !== other[otherAt + word]) return false;
+	return true;
+}

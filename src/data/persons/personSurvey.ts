@@ -1,0 +1,80 @@
+/** Counts persons and their rows during registration. The counts are exact, so they are for the operator only. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { ColumnChunk } from "../columns.ts";
+import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
+import { personSplitter, type Split, type Splitter } from "../split/split.ts";
+import { type PersonHash, personHash } from "./personHash.ts";
+
+/** The median of rows per person is exact up to this value, and is reported as this value above it. */
+const MAX_MEDIAN_ROWS = 2 ** 16;
+
+export interface PersonCounts {
+	readonly training: number;
+	readonly heldOut: number;
+}
+
+export interface PersonSummary {
+	readonly count: number;
+	/** The lower median of rows per person. */
+	readonly medianRows: number;
+	readonly maxRows: number;
+}
+
+export class PersonSurvey {
+	readonly #splitter: Splitter;
+	/** The two halves of the 96-bit hash by which persons are counted. */
+	readonly #halves: readonly [PersonHash, PersonHash];
+	readonly #counter = new OccurrenceCounter();
+	readonly #maxPersons: number;
+	/** Entry k is the number of persons with more than k rows. */
+	readonly #withMoreRows = new Uint32Array(MAX_MEDIAN_ROWS);
+	#maxRows = 0;
+	#heldOutPersons = 0;
+	#heldOutRows = 0;
+
+	/** @param maxPersons bounds the memory: 192 MiB at the default */
+	constructor(split: Omit<Split, "kind">, maxPersons = MAX_DISTINCT) {
+		this.#splitter = personSplitter(split);
+		this.#halves = [
+			personHash("althing/person-count/1", split.key),
+			personHash("althing/person-count/2", split.key),
+		];
+		this.#maxPersons = maxPersons;
+	}
+
+	/** @throws AlthingError `data.too_many_persons`, `data.no_person` */
+	add(chunk: ColumnChunk): void {
+		const [first, second] = this.#halves;
+		for (let row = 0; row < chunk.rows; row++) {
+			const earlierRows = this.#counter.add(first(chunk, row), second(chunk, row));
+			if (this.#counter.distinct > this.#maxPersons) throw tooManyPersons(this.#maxPersons);
+			if (earlierRows < MAX_MEDIAN_ROWS) this.#withMoreRows[earlierRows]!++;
+			this.#maxRows = Math.max(this.#maxRows, earlierRows + 1);
+			if (!this.#splitter.isHeldOut(chunk, row)) continue;
+			this.#heldOutRows++;
+			if (earlierRows === 0) this.#heldOutPersons++;
+		}
+	}
+
+	finish(): {
+		readonly heldOutRows: number;
+		readonly persons: PersonCounts;
+		readonly summary: PersonSummary;
+	} {
+		const count = this.#counter.distinct;
+		const medianRows = this.#withMoreRows.findLastIndex((persons) => persons > count / 2) + 1;
+		return {
+			heldOutRows: this.#heldOutRows,
+			persons: { training: count - this.#heldOutPersons, heldOut: this.#heldOutPersons },
+			summary: { count, medianRows, maxRows: this.#maxRows },
+		};
+	}
+}
+
+function tooManyPersons(maxPersons: number): AlthingError {
+	return new AlthingError(
+		"data.too_many_persons",
+		`The dataset has more than ${maxPersons.toLocaleString("en-US")} persons, which is the limit. Register a subset of the persons, with all of their rows.`,
+		{ maxPersons },
+	);
+}
