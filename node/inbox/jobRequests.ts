@@ -11,6 +11,8 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
+import { unitOf } from "../../src/privacy/budget/units.ts";
+import { unitText } from "../../src/privacy/budget/unitText.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
 import { factsOf, namesText, settingsText, words } from "./facts.ts";
@@ -99,7 +101,7 @@ function jobFacts(
 		Privacy:
 			promise === undefined
 				? EXACT_TEXT
-				: `${exactStated(disclosure).length > 0 ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta.toExponential()} over all rounds (${words(promise.mechanism)})`,
+				: `${exactStated(disclosure).length > 0 ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta.toExponential()} ${unitText(unitOf(promise))} over all rounds (${words(promise.mechanism)})`,
 		"Records from": data.from?.map(nameOf).join(", "),
 		Result: settingsText(result),
 		"Result goes to":
@@ -152,6 +154,8 @@ function warningsOf(
 		promise !== undefined &&
 			exactStated(disclosure).length > 0 &&
 			`Some results of this job are exact. Epsilon ${promise.epsilon} does not cover them, and no budget bounds them.`,
+		detail.here?.budget?.unit === "mixed" &&
+			"The dataset's budget mixes units of privacy, so its total is not a guarantee per person.",
 		showsContributions &&
 			"Other participants see this organization's contribution individually, not only in a sum.",
 		start?.noised === false &&

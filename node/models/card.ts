@@ -47,16 +47,24 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 	};
 }
 
+const NEIGHBORS = {
+	record: "one record added or removed",
+	person: "all rows of one person added or removed",
+	organization: "all records of one organization, or none",
+} as const;
+
+function unitIn({ privacy }: ModelSpec): keyof typeof NEIGHBORS {
+	const unit = "unit" in privacy ? privacy.unit : "record";
+	return unit === "client" ? "organization" : unit;
+}
+
 function privacyOf(spec: ModelSpec, { epsilonSpent, delta }: ModelFacts): ModelCardFacts["privacy"] {
 	const { privacy, data } = spec;
 	if (privacy.mechanism === "none") return [];
 	return [
 		{
 			subject: `records of "${data.set}" at the organization that wrote this card`,
-			unit:
-				privacy.unit === "client"
-					? "all records of one organization, or none"
-					: "one record added or removed",
+			unit: NEIGHBORS[unitIn(spec)],
 			// If the job has spent nothing yet, report its planned bound.
 			epsilon: epsilonSpent ?? privacy.epsilon,
 			delta: delta ?? privacy.delta,
@@ -78,15 +86,30 @@ function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean): string
 		privacy.mechanism === "distributed_gaussian"
 			? "Participants add the noise jointly (distributed differential privacy). The stated epsilon holds as long as the number of participants that omit their noise or collude does not exceed the number that the federation's charter assumes to be corrupt."
 			: "Each participant adds all the noise for its own records. The stated epsilon depends only on this participant's software, not on the behavior of the others.";
-	const unit =
-		privacy.unit === "client"
-			? "The privacy unit is one organization's entire dataset. Whether and when the organization took part is not hidden."
-			: "The privacy unit is one record of one participant. A person with several records incurs their combined privacy loss. Properties of a participant's dataset as a whole, such as its size and label distribution, are not hidden.";
 	return [
 		...(isSingleOrganization ? [] : [noise]),
-		unit,
+		...unitLimits(spec, isSingleOrganization),
 		"Epsilon covers this job only. Other jobs on the same records add to it, as recorded in the organization's budget ledger.",
 		"The guarantee does not cover how long training took, who took part, or when.",
+	];
+}
+
+function unitLimits(spec: ModelSpec, isSingleOrganization: boolean): string[] {
+	if (unitIn(spec) === "organization")
+		return [
+			"The privacy unit is one organization's entire dataset. Whether and when the organization took part is not hidden.",
+		];
+	const whole =
+		"Properties of a participant's dataset as a whole, such as its size and label distribution, are not hidden.";
+	const person = traitsOf(spec).promise?.person;
+	if (person === undefined)
+		return [
+			`The privacy unit is one record of one participant. A person with several records incurs their combined privacy loss. ${whole}`,
+		];
+	const sites = `Assumption: no person has rows at more than ${person.sitesPerPerson} of the participants (sitesPerPerson). No node can check this, and a person at more of them has a larger epsilon.`;
+	return [
+		`The privacy unit is one person, with all of that person's rows. A person who appears under several identifiers counts as several persons. ${whole}`,
+		...(isSingleOrganization ? [] : [sites]),
 	];
 }
 
@@ -97,12 +120,13 @@ function startLimits({ model }: ModelSpec): string[] {
 	];
 }
 
-function trainerLimits({ model, privacy }: ModelSpec): string[] {
+function trainerLimits(spec: ModelSpec): string[] {
+	const { model, privacy } = spec;
 	if (model.kind !== "trainer") return [];
 	if (privacy.mechanism === "none" || privacy.unit === "client")
 		return [`Each organization trained with its own process, running code ${model.code}.`];
 	return [
-		`Each organization computed gradients with its own process, running code ${model.code}. Epsilon holds only if that code clips each record's gradient individually. Every node tests this on some of its records before its first private round, and does not take part if the test fails.`,
+		`Each organization computed gradients with its own process, running code ${model.code}. Epsilon holds only if that code clips each ${unitIn(spec)}'s gradient individually. Every node tests this on some of its records before its first private round, and does not take part if the test fails.`,
 	];
 }
 

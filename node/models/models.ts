@@ -4,7 +4,9 @@
  */
 
 import { AlthingError, hasCode } from "../../crypto/error.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
+import { unitOf } from "../../src/privacy/budget/units.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
@@ -238,7 +240,8 @@ export class Models implements ModelService {
 	}
 }
 
-function summaryOf({ record, job }: LoadedModel): ModelSummary {
+function summaryOf({ record, job, spec }: LoadedModel): ModelSummary {
+	const { promise } = traitsOf(spec);
 	const facts = factsOf(record);
 	const { epsilonSpent, delta, parameterCount: parameters, canonicalHash } = facts;
 	return {
@@ -252,5 +255,6 @@ function summaryOf({ record, job }: LoadedModel): ModelSummary {
 		...shownMetrics(facts),
 		...(epsilonSpent === undefined ? {} : { epsilon: epsilonSpent }),
 		...(delta === undefined ? {} : { delta }),
+		...(promise && unitOf(promise)),
 	};
 }

@@ -68,7 +68,11 @@ function keysText(count: number): string {
 function summaryOf(items: readonly DisclosedItem[]): string {
 	const [first, ...more] = items.filter(({ protection }) => protection.kind === "exact");
 	const noised = items.find(({ protection }) => protection.kind === "differential_privacy")?.protection;
-	const epsilon = noised?.kind === "differential_privacy" ? `epsilon ${noised.epsilon}` : undefined;
+	// The summary is part of the audit log, where other units keep their wording.
+	const epsilon =
+		noised?.kind === "differential_privacy"
+			? `epsilon ${noised.epsilon}${noised.unit === "person" ? " per person" : ""}`
+			: undefined;
 	if (first === undefined) return epsilon ?? "public sizes only";
 	const others = more.length === 0 ? "" : ` (and ${more.length} more)`;
 	return `${EXACT_TEXT}: ${first.what}${others}${epsilon === undefined ? "" : `; ${epsilon} for the rest`}`;

@@ -1,6 +1,7 @@
 /** Looks up the technique of a job in the catalog. */
 
 import { AlthingError } from "../../crypto/error.ts";
+import { assuming } from "../jobs/commonDisclosures.ts";
 import type { Disclosure } from "../jobs/disclosure.ts";
 import { listedAnswer } from "../jobs/results/listing.ts";
 import type { JobOutcome, Presentation } from "../jobs/results/presentation.ts";
@@ -44,7 +45,16 @@ export function traitsOf(spec: Specification): JobTraits {
 
 /** The disclosure statement of a resolved job: the one source for approvals, reports and the replay audit. */
 export function disclosureOf(spec: Specification): Disclosure {
-	return techniqueOf(spec).disclosure(spec);
+	const technique = techniqueOf(spec);
+	const statement = technique.disclosure(spec);
+	const { promise, comparesKeys, alignment } = technique.traits(spec);
+	// A job that joins records by key expects a person at every participant, and a job of one organization has no others.
+	if (promise?.person === undefined || technique.alone || comparesKeys || alignment) return statement;
+	const assumption = `no person with rows at more than ${promise.person.sitesPerPerson} of the participants (privacy.sitesPerPerson)`;
+	const items = statement.items.map((item) =>
+		item.protection.kind === "differential_privacy" ? assuming(item, assumption) : item,
+	);
+	return { ...statement, items };
 }
 
 /** The epsilon of a job that computes a statistic with noise, for `policy.maximumQueryEpsilon`; otherwise undefined. */

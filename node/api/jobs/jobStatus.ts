@@ -1,8 +1,9 @@
 /** A job's live status, and the result of checking a job file. */
+
 import { z } from "zod";
 import { STEPS } from "../../../protocols/wait.ts";
 import { jsonObject, peerId } from "../common.ts";
-import { jobDetail, jobSummary } from "./jobs.ts";
+import { jobDetail, jobSummary, unitFields } from "./jobs.ts";
 
 const count = z.int().nonnegative();
 
@@ -57,7 +58,7 @@ export const jobCheck = z.object({
 			/** The size of a round's largest message. */
 			messageBytes: z.number(),
 			/** The job's privacy guarantee. Absent without differential privacy. */
-			promise: z.object({ epsilon: z.number(), delta: z.number() }).optional(),
+			promise: z.object({ epsilon: z.number(), delta: z.number(), ...unitFields }).optional(),
 			disclosure: jobDetail.shape.disclosure,
 			/** The local dataset's budget before the job and after all of its rounds. */
 			budget: jobDetail.shape.here.unwrap().shape.budget,

@@ -2,11 +2,18 @@
 
 import { z } from "zod";
 import { statedDisclosureSchema } from "../../../src/audit/statedDisclosureSchema.ts";
-import { accountUnitSchema } from "../../../src/privacy/budget/records.ts";
+import { accountUnitSchema, privacyUnitSchema } from "../../../src/privacy/budget/records.ts";
 import { count, jsonObject, peerId, time, upgradeNeeded } from "../common.ts";
 import { checkedForecast, forecast, forecastKeys } from "./forecast.ts";
 import { heldOutMetrics } from "./metrics.ts";
 import { presentation } from "./presentation.ts";
+
+/** The unit of privacy of an epsilon. */
+export const unitFields = {
+	unit: privacyUnitSchema.optional(),
+	/** With the unit `person`, the number of participants at which the guarantee covers a person. */
+	sitesPerPerson: z.int().min(1).optional(),
+};
 
 export const jobState = z.enum([
 	"proposed",
@@ -131,7 +138,9 @@ export const jobDetail = jobSummary.extend({
 		}),
 	),
 	/** The per-record privacy guarantee over all rounds. Absent without differential privacy. */
-	promise: z.object({ mechanism: z.string(), epsilon: z.number(), delta: z.number() }).optional(),
+	promise: z
+		.object({ mechanism: z.string(), epsilon: z.number(), delta: z.number(), ...unitFields })
+		.optional(),
 	/** The job's disclosure statement: what it reveals, to whom, and with what protection. */
 	disclosure: statedDisclosureSchema.optional(),
 	/** Keys that other organizations have tested exactly against this organization's records so far. */

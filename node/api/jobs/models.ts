@@ -4,6 +4,7 @@ import { z } from "zod";
 import type { CallContext } from "../call.ts";
 import { count, jsonObject, time } from "../common.ts";
 import { federationSignature } from "../federation/membership.ts";
+import { unitFields } from "./jobs.ts";
 import { heldOutMetrics } from "./metrics.ts";
 import { modelFormats } from "./modelFormats.ts";
 
@@ -26,6 +27,7 @@ export const modelSummary = z.object({
 	evaluatedRounds: count.optional(),
 	epsilon: z.number().nonnegative().optional(),
 	delta: z.number().nonnegative().optional(),
+	...unitFields,
 });
 
 /** Exact metrics on the organization's own records. */

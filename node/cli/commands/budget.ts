@@ -2,6 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
+import { unitNotes } from "../../../src/privacy/budget/unitText.ts";
 import type { Budget, BudgetAccount } from "../../api/data/budget.ts";
 import { parseDelta, parseInteger, parsePositive, parseTime } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
@@ -185,7 +186,7 @@ function withLimits(command: Command): Command {
 
 function budgetTable(budgets: readonly Budget[], out: Output): string {
 	return table(
-		["DATASET", "EPSILON", "SPENT", "PLANNED", "LEFT", "DELTA", "CHARGES", "EXACT RESULTS"],
+		["DATASET", "EPSILON", "SPENT", "PLANNED", "LEFT", "DELTA", "CHARGES", "EXACT RESULTS", "UNIT"],
 		budgets.map((one) => [
 			one.dataset,
 			one.epsilon,
@@ -195,6 +196,7 @@ function budgetTable(budgets: readonly Budget[], out: Output): string {
 			one.delta,
 			one.chargeCount,
 			one.exactResults,
+			one.unit,
 		]),
 		"No budgets. Set one with althing budget set.",
 		out.colors.bold,
@@ -206,6 +208,7 @@ function about(budget: Budget): string {
 	const { method, epsilonSpent, epsilonPlanned, epsilonLifetime, period, analysts, changes = [] } = budget;
 	const lines = [
 		`Spent epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method}${epsilonPlanned === undefined ? "" : `; ${figure(epsilonPlanned)} if every charge was fixed in advance`}; lifetime total ${figure(epsilonLifetime) ?? "unbounded"}.`,
+		...unitNotes(budget, figure),
 		...(budget.exactResults
 			? [
 					`Not counted in epsilon: ${budget.exactResults} ${budget.exactResults === 1 ? "job" : "jobs"} with results that are ${EXACT_TEXT}.`,
@@ -246,6 +249,7 @@ function accountTable(accounts: readonly BudgetAccount[], out: Output): string {
 			"EXACT RESULTS",
 			"COMPOSITION",
 			"STATE",
+			"UNIT",
 		],
 		accounts.map((one) => {
 			const depth = one.parent === undefined ? 0 : (depths.get(one.parent) ?? -1) + 1;
@@ -261,6 +265,7 @@ function accountTable(accounts: readonly BudgetAccount[], out: Output): string {
 				one.exactResults,
 				one.children === "disjoint" ? "disjoint" : one.composition,
 				stateOf(one),
+				one.unit,
 			];
 		}),
 		"No budgets. Add a dataset, or create an account with althing budget open.",
@@ -280,7 +285,7 @@ function stateOf({ frozen, expiresAt, delegated, period }: BudgetAccount): strin
 
 function chargeTable(budget: Budget, out: Output): string {
 	return table(
-		["AT", "JOB", "ROUND", "MECHANISM", "PART", "STATE", "SPENT AFTER"],
+		["AT", "JOB", "ROUND", "MECHANISM", "PART", "STATE", "SPENT AFTER", "UNIT"],
 		budget.charges.map((charge) => [
 			timeText(charge.at),
 			shortId(charge.job),
@@ -289,6 +294,7 @@ function chargeTable(budget: Budget, out: Output): string {
 			charge.partition,
 			charge.state,
 			figure(charge.epsilonAfter),
+			charge.sitesPerPerson === undefined ? charge.unit : `person, ${charge.sitesPerPerson} organizations`,
 		]),
 		"Nothing was charged.",
 		out.colors.bold,

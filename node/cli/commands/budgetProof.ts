@@ -1,11 +1,13 @@
 /**
  * `althing budget prove` and `althing budget verify`: zero-knowledge proofs that spending is within a budget.
  */
+
 import { writeFile } from "node:fs/promises";
 import type { Command } from "commander";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { BudgetProof } from "../../../src/privacy/budget/proof/proof.ts";
+import { unitNotes } from "../../../src/privacy/budget/unitText.ts";
 import { parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { readObjectFile } from "../common/inputFile.ts";
@@ -81,6 +83,8 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 
 function verified({ statement, shown }: BudgetProof, fingerprint: string, out: Output): string {
 	const { organization, account, since, madeAt, ceiling, delta, entries } = statement;
+	const { unit = "record" } = statement;
+	const cost = unit === "mixed" ? "have an epsilon, in mixed units," : `cost each ${unit} an epsilon`;
 	const costs = new Map(shown.map(({ entry, units }) => [entry, units / 2 ** 32]));
 	const rows = entries.map(({ job, part, charges, firstAt, lastAt }, i) => [
 		job === undefined ? "local queries" : shortId(job),
@@ -104,7 +108,8 @@ function verified({ statement, shown }: BudgetProof, fingerprint: string, out: O
 			"Nothing was charged.",
 			out.colors.bold,
 		),
-		`The proof is valid. Together, these charges cost each record an epsilon within the organization's limit, which is at most ${ceiling}, at delta ${delta}.`,
+		`The proof is valid. Together, these charges ${cost} within the organization's limit, which is at most ${ceiling}, at delta ${delta}.`,
+		...unitNotes(statement, figure),
 		"The proof cannot show that the list is complete. The jobs' other participants know which rounds the organization joined. Compare fingerprints with other verifiers to confirm that you received the same statement.",
 	].join("\n\n");
 }

@@ -1,5 +1,7 @@
 /** `althing budget report|clock|audit`: reports charges and reconciles them with the journal. */
+
 import { type Command, Option } from "commander";
+import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { BudgetAudit, BudgetReport } from "../../api/data/budget.ts";
 import { parseTime } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
@@ -81,7 +83,7 @@ function reportText({ rows, totals }: BudgetReport, out: Output): string {
 		out.colors.bold,
 	);
 	const charges = table(
-		["DATASET", "JOB", "MECHANISM", "PART", "CHARGES", "RELEASED", "REFUNDED", "EPSILON"],
+		["DATASET", "JOB", "MECHANISM", "PART", "CHARGES", "RELEASED", "REFUNDED", "EPSILON", "UNIT"],
 		rows.map((row) => [
 			row.dataset,
 			shortId(row.job),
@@ -91,13 +93,14 @@ function reportText({ rows, totals }: BudgetReport, out: Output): string {
 			row.released,
 			row.refunded,
 			figure(row.epsilon) ?? "unbounded",
+			row.unit,
 		]),
 		"Nothing was charged.",
 		out.colors.bold,
 	);
 	const sums = totals.map(
-		({ dataset, epsilonSpent, method, epsilonPlanned, delta }) =>
-			`${dataset}: epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method} in this period, ${figure(epsilonPlanned) ?? "unbounded"} if every charge was fixed in advance, at delta ${delta}`,
+		({ dataset, unit, epsilonSpent, method, epsilonPlanned, delta }) =>
+			`${dataset}: epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method} in this period, ${figure(epsilonPlanned) ?? "unbounded"} if every charge was fixed in advance, at delta ${delta}, ${unitText({ unit })}`,
 	);
 	if (rows.length === 0) return charges;
 	return [spenders, charges, ...sums.map(printable)].join("\n\n");
@@ -121,6 +124,7 @@ const COLUMNS = [
 	"lastAt",
 	"spender",
 	"purpose",
+	"unit",
 ] as const;
 
 /** Formats the report as CSV. An unbounded epsilon is an empty field. */

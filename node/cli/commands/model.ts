@@ -20,7 +20,7 @@ export function registerModel(program: Command, bind: Bind): void {
 		const answer = await (await client()).call("model.list", {});
 		out.result(answer, ({ models }) =>
 			table(
-				["MODEL", "JOB", "NAME", "ROUND", "PARAMETERS", "ACCURACY", "EPSILON", "CREATED"],
+				["MODEL", "JOB", "NAME", "ROUND", "PARAMETERS", "ACCURACY", "EPSILON", "CREATED", "UNIT"],
 				models.map((one) => [
 					one.id,
 					shortId(one.job),
@@ -30,6 +30,7 @@ export function registerModel(program: Command, bind: Bind): void {
 					[scoreText(one), modelCaveat(one)].filter(Boolean).join(", "),
 					figure(one.epsilon) ?? EXACT_TEXT,
 					timeText(one.createdAt),
+					one.unit,
 				]),
 				"No models yet.",
 				out.colors.bold,

@@ -1,10 +1,12 @@
 /** Formats a job's disclosure statement and privacy cost for the terminal. */
+
 import {
 	EXACT_TEXT,
 	exactStated,
 	type StatedDisclosure,
 	type StatedItem,
 } from "../../../src/audit/statedDisclosure.ts";
+import { type StatedUnit, unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
 import { fields, figure, printable } from "../common/text.ts";
@@ -51,8 +53,10 @@ export function spentText(epsilonSpent: number, isExact: boolean): string {
 }
 
 /** Formats the cost that a job would charge to a dataset's budget. */
-export function costText(budget: Record<"epsilonBefore" | "epsilonAfter" | "epsilonLimit", number>): string {
+export function costText(
+	budget: Record<"epsilonBefore" | "epsilonAfter" | "epsilonLimit", number> & StatedUnit,
+): string {
 	const { epsilonBefore, epsilonAfter, epsilonLimit } = budget;
 	const left = figure(Math.max(0, epsilonLimit - epsilonAfter));
-	return `from epsilon ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit}, which leaves ${left}`;
+	return `from epsilon ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit}, which leaves ${left} ${unitText(budget)}`;
 }

@@ -2,6 +2,7 @@
 
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { inWords } from "../../../src/jobs/results/presentation.ts";
+import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
@@ -85,7 +86,7 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 		"privacy",
 		promise === undefined
 			? EXACT_TEXT
-			: `${revealsExactly(job) ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta} over all rounds (${inWords(promise.mechanism)})`,
+			: `${revealsExactly(job) ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta} ${unitText(promise)} over all rounds (${inWords(promise.mechanism)})`,
 	]);
 	if (job.keysQueried !== undefined)
 		entries.push(["keys queried here", job.keysQueried.toLocaleString("en")]);
@@ -93,7 +94,7 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 		const { epsilonBefore, epsilonAfter, epsilonLimit } = here.budget;
 		entries.push([
 			"cost here",
-			`raises the epsilon spent on ${dataset} from ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit}`,
+			`raises the epsilon spent on ${dataset} from ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit} ${unitText(here.budget)}`,
 		]);
 	}
 	if (here?.refusal !== undefined) entries.push(["cannot be approved", here.refusal]);

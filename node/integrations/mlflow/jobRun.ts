@@ -86,6 +86,7 @@ async function openRun(job: JobDetail, node: NodeStatus, { api, config }: RunPar
 	if (found !== undefined) return found;
 	return await api.createRun(experiment, job.name, Date.parse(job.createdAt), {
 		...identity,
+		privacy_unit: job.promise?.unit ?? "record",
 		"mlflow.user": node.organization,
 		"mlflow.source.name": `althing ${node.version}`,
 		"mlflow.source.type": "LOCAL",
@@ -122,6 +123,8 @@ async function sendModel(
 				"althing.hash": model.hash,
 				epsilon: `${model.epsilon}`,
 				delta: `${model.delta}`,
+				privacy_unit: model.unit ?? "record",
+				...(model.sitesPerPerson !== undefined && { sites_per_person: `${model.sitesPerPerson}` }),
 			},
 		});
 	}

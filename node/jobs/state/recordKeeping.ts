@@ -215,7 +215,8 @@ export class RecordKeeping {
 			consumedEpsilon: larger.epsilon,
 			consumedDelta: delta,
 			compositionMethod: larger.method,
-			// The partitions are disjoint, so by parallel composition each may spend the full budget.
+			// By parallel composition, each partition may spend the full budget. With `sitesPerPerson` above 1, both
+			// partitions' totals include training and evaluation.
 			allocation: { training: { epsilon, delta }, evaluation: { epsilon, delta } },
 			createdAt: before?.createdAt ?? at,
 			updatedAt: at,

@@ -8,6 +8,7 @@ import type { ResolvedSpecification } from "../../../src/catalog/specification.t
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
+import { unitOf } from "../../../src/privacy/budget/units.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { JobDecisions } from "../jobDecisions.ts";
@@ -34,6 +35,8 @@ const KEY_BY_CODE: Readonly<Record<string, string>> = {
 	"budget.exceeded": "privacy.epsilon",
 	"policy.epsilon": "privacy.epsilon",
 	"policy.delta": "privacy.delta",
+	"policy.unit": "privacy.unit",
+	"budget.unit": "privacy.unit",
 	"policy.technique": "technique",
 	"federation.not_member": "technique",
 	"budget.frozen": "data.set",
@@ -80,7 +83,7 @@ export async function judgeDraft(
 			rounds,
 			parameters: model?.parameters(),
 			messageBytes: plan.messageBytes,
-			promise,
+			promise: promise && { ...promise, ...unitOf(promise) },
 			disclosure: jobDisclosure(job, submitter),
 			budget: decisions.costOf(spec, plan),
 		},

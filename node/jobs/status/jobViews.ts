@@ -3,6 +3,7 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { unitOf } from "../../../src/privacy/budget/units.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
@@ -59,7 +60,14 @@ export function detailOf(
 		...(localMetrics && { localMetrics }),
 		...(promise === undefined
 			? {}
-			: { promise: { mechanism: promise.mechanism, epsilon: promise.epsilon, delta: promise.delta } }),
+			: {
+					promise: {
+						mechanism: promise.mechanism,
+						epsilon: promise.epsilon,
+						delta: promise.delta,
+						...unitOf(promise),
+					},
+				}),
 		disclosure: jobDisclosure(job, job.self),
 		...(model === undefined ? {} : { parameters: model.parameters() }),
 		spec: JSON.parse(JSON.stringify(job.spec)) as JsonObject,

@@ -1,7 +1,7 @@
 /** Entries about privacy budgets, one per ledger record. Their `dataset` field is the dataset's account. */
 import { z } from "zod";
 import { privacyEventSchema } from "../../privacy/accounting/events.ts";
-import { chargeUnitFields, partitionSchema } from "../../privacy/budget/records.ts";
+import { accountUnitSchema, chargeUnitFields, partitionSchema } from "../../privacy/budget/records.ts";
 import { count, label, settings } from "./facts.ts";
 
 export const budgetEntries = {
@@ -20,6 +20,8 @@ export const budgetEntries = {
 			/** The account's epsilon, including this charge. */
 			epsilonAfter: z.number().optional(),
 			epsilonLimit: z.number().optional(),
+			/** The unit of `epsilonAfter`. Absent means `record`, and `mixed` is not a guarantee per person. */
+			accountUnit: accountUnitSchema.exclude(["record"]).optional(),
 		})
 		.describe("A mechanism ran and was charged, before its output left the node."),
 	"budget.refunded": z

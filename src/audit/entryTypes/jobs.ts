@@ -21,8 +21,16 @@ export const jobEntries = {
 			/** Absent for a single-organization job. */
 			federationId: label.optional(),
 			rounds: count,
-			/** The job's privacy guarantee per record. Absent without differential privacy. */
-			privacy: z.object({ mechanism: label, epsilon: z.number(), delta: z.number() }).optional(),
+			/** The job's privacy guarantee. Absent without differential privacy. */
+			privacy: z
+				.object({
+					mechanism: label,
+					epsilon: z.number(),
+					delta: z.number(),
+					/** Present if the unit of privacy is the person. The disclosure statement names any other unit. */
+					person: z.object({ rowsPerPerson: count, sitesPerPerson: count }).optional(),
+				})
+				.optional(),
 			/** The kind of run that executes the job (node/jobs/runs). */
 			protocol: label,
 			/** Whether contributions are masked, so that only their sum is revealed. */

@@ -32,6 +32,8 @@ export interface JobHistory {
 	retraining?: Entry<"erasure.retraining">;
 	mechanism?: string;
 	epsilonSpent?: number | undefined;
+	/** The job's latest charge. */
+	charged?: Entry<"budget.charged">;
 	readonly exports: Entry<"model.exported">[];
 	/** The job's first and last entries within the period, if it has any. */
 	active?: { readonly first: Entry; last: Entry };
@@ -197,6 +199,7 @@ export class History {
 			case "budget.charged":
 				job.firstUse ??= entry;
 				job.mechanism = entry.facts.mechanism;
+				job.charged = entry;
 				break;
 			case "release.made":
 				job.epsilonSpent = entry.facts.epsilonSpent ?? job.epsilonSpent;

@@ -8,7 +8,7 @@ import type { ModelExport } from "./disclosures.ts";
 import { joined } from "./history.ts";
 import type { JobRecord } from "./jobs.ts";
 import { type ProcessingRecord, readersOf } from "./processing.ts";
-import { counted, epsilonText, listText, statedText, words } from "./wording.ts";
+import { budgetText, counted, listText, statedText, words } from "./wording.ts";
 
 interface ImpactItem {
 	readonly provision: string;
@@ -98,6 +98,14 @@ function description(
 	];
 }
 
+const UNIT_QUESTIONS = {
+	record: "Epsilon is for one record: say whether a person has several.",
+	person:
+		"Epsilon is for one person: say whether a person has several identifiers, or rows at more organizations than the jobs assume.",
+	mixed:
+		"The total is not a guarantee per person, because some charges have another unit: say how many records a person has.",
+} as const;
+
 function risks(
 	{ budget }: ProcessingRecord,
 	jobs: readonly JobRecord[],
@@ -118,7 +126,7 @@ function risks(
 	const names = (some: readonly JobRecord[]) => listText([...new Set(some.map(({ name }) => name))], 10);
 	const inference = [
 		`Differential privacy in ${jobs.length - unbounded.length} of ${counted(jobs.length, "job")}.`,
-		budget && `Spent: epsilon ${epsilonText(budget.epsilonSpent)} of ${epsilonText(budget.epsilonLimit)}.`,
+		budget && `Spent: ${budgetText(budget)}.`,
 		unbounded.length > 0 && `No epsilon bounds what these reveal: ${names(unbounded)}.`,
 		partlyExact.length > 0 && `Epsilon does not cover what these reveal exactly: ${names(partlyExact)}.`,
 	];
@@ -131,7 +139,7 @@ function risks(
 			"35(7)(c), (d)",
 			"Risk: a result reveals a person",
 			inference.filter(Boolean).join(" "),
-			`${rate} Epsilon is for one record: say whether a person has several.`,
+			`${rate} ${UNIT_QUESTIONS[budget?.unit ?? "record"]}`,
 		),
 		item(
 			"35(7)(c), (d)",

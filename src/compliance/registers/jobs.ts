@@ -1,6 +1,8 @@
 /** The job records of the registers. In all registers, `null` means unknown or not yet happened. */
+
 import type { Safeguard } from "../../audit/safeguards.ts";
 import type { StatedDisclosure } from "../../audit/statedDisclosure.ts";
+import { unitText } from "../../privacy/budget/unitText.ts";
 import type { EntryRange } from "../assessment.ts";
 import { safeguardsIn } from "../evidence/safeguards.ts";
 import type { History, JobHistory } from "./history.ts";
@@ -27,6 +29,8 @@ export interface JobRecord {
 	readonly promise: { readonly epsilon: number; readonly delta: number } | null;
 	/** Absent, not null, where the log has none: reports of older logs must keep their bytes to verify. */
 	readonly disclosure?: StatedDisclosure | undefined;
+	/** The unit of privacy in words. Absent, for the same reason, unless the job or its account protects persons. */
+	readonly unit?: string | undefined;
 	/** The epsilon spent since the job began, including before the period. */
 	readonly epsilonSpent: number | null;
 	readonly entries: readonly EntryRange[];
@@ -56,6 +60,7 @@ export function jobRecords(history: History): JobRecord[] {
 			safeguards: safeguardsOf(job),
 			promise: promise === undefined ? null : { epsilon: promise.epsilon, delta: promise.delta },
 			disclosure: proposed?.facts.disclosure,
+			unit: unitIn(job),
 			epsilonSpent: job.epsilonSpent ?? null,
 			entries: [[first.index, last.index]],
 		};
@@ -74,6 +79,12 @@ export function stateOf({ proposed, decided, ended, firstUse, releases }: JobHis
 	if (ended !== undefined) return ended.facts.state;
 	if (proposed === undefined) return releases > 0 ? "completed" : "no end recorded";
 	return firstUse === undefined ? "proposed" : "running";
+}
+
+function unitIn({ proposed, charged }: JobHistory): string | undefined {
+	const person = proposed?.facts.privacy?.person;
+	if (person !== undefined) return unitText({ unit: "person", ...person });
+	return charged?.facts.unit && unitText(charged.facts);
 }
 
 function safeguardsOf({ proposed, mechanism }: JobHistory): readonly Safeguard[] {

@@ -34,7 +34,12 @@ export interface ProcessingRecord {
 	/** The number of jobs that used each safeguard. */
 	readonly safeguards: readonly { readonly safeguard: Safeguard; readonly jobs: number }[];
 	/** The state of the dataset's account at its latest charge. */
-	readonly budget: { readonly epsilonSpent: number; readonly epsilonLimit: number } | null;
+	readonly budget: {
+		readonly epsilonSpent: number;
+		readonly epsilonLimit: number;
+		/** Absent for an account per record, so that reports of older logs keep their bytes. */
+		readonly unit?: "person" | "mixed";
+	} | null;
 	readonly entries: readonly EntryRange[];
 }
 
@@ -92,7 +97,7 @@ export function processingRecords(
 		const own = readers.get(name) ?? [];
 		const purposes = own.map((job) => statementAtUse(history, job).purpose);
 		const charge = history.lastCharges.get(history.accountOf(name));
-		const { epsilonAfter, epsilonLimit } = charge?.facts ?? {};
+		const { epsilonAfter, epsilonLimit, accountUnit: unit } = charge?.facts ?? {};
 		const safeguards = Map.groupBy(
 			own.flatMap((job) => job.safeguards),
 			(safeguard) => safeguard,
@@ -119,7 +124,7 @@ export function processingRecords(
 			budget:
 				epsilonAfter === undefined || epsilonLimit === undefined
 					? null
-					: { epsilonSpent: epsilonAfter, epsilonLimit },
+					: { epsilonSpent: epsilonAfter, epsilonLimit, ...(unit && { unit }) },
 			entries: cited([added, removed, stated, charge]),
 		};
 	});

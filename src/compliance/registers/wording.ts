@@ -2,6 +2,7 @@
 
 import { HIPAA_PERMISSIONS, LEGAL_BASES, SPECIAL_CONDITIONS } from "../../audit/declarations/legalGrounds.ts";
 import type { Statement } from "../../audit/declarations/statement.ts";
+import { type StatedUnit, unitText } from "../../privacy/budget/unitText.ts";
 import type { EntryRange } from "../assessment.ts";
 import type { AffectedJob } from "./erasure.ts";
 
@@ -55,6 +56,12 @@ export function counted(count: number, noun: string): string {
 /** Formats epsilon rounded up to three decimals, so that privacy loss is never understated. */
 export function epsilonText(epsilon: number): string {
 	return `${Math.ceil(Number((epsilon * 1000).toPrecision(12))) / 1000}`;
+}
+
+/** Formats an account's total and limit. Only an account with persons names its unit. */
+export function budgetText(budget: { epsilonSpent: number; epsilonLimit: number } & StatedUnit): string {
+	const { epsilonSpent, epsilonLimit, unit } = budget;
+	return `epsilon ${epsilonText(epsilonSpent)} of ${epsilonText(epsilonLimit)}${unit ? ` ${unitText(budget)}` : ""}`;
 }
 
 export function entriesText(ranges: readonly EntryRange[]): string {

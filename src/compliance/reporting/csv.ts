@@ -84,6 +84,7 @@ const TABLES: Readonly<Record<CsvTable, (report: Report) => Value[][]>> = {
 				"delta",
 				"epsilonSpent",
 				...exactColumn(registers.jobs),
+				...(registers.jobs.some(({ unit }) => unit !== undefined) ? (["unit"] as const) : []),
 			],
 		),
 	disclosures: ({ registers }) =>

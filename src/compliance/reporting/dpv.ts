@@ -81,6 +81,7 @@ function processOf(record: ProcessingRecord, roles: readonly string[]): object {
 		"althing:hipaaPermission": statedText(statement, "hipaaPermission"),
 		"althing:epsilonSpent": budget?.epsilonSpent,
 		"althing:epsilonLimit": budget?.epsilonLimit,
+		"althing:privacyUnit": budget?.unit,
 		"althing:notStated": record.gaps,
 		"althing:logRange": record.entries.map((range) => range.join("-")),
 	};

@@ -77,6 +77,8 @@ export class ChargeBook {
 	readonly #byJob = new Map<string, Charge[]>();
 	/** An index by job and round. It is built on demand, because most jobs ended long ago. */
 	readonly #byRound = new Map<string, Map<number, Charge[]>>();
+	/** The charges that are not per person, by dataset. */
+	readonly #otherUnits = new Map<string, Charge[]>();
 	readonly #prices: PriceList;
 	readonly #listener: CountListener;
 	#nextPlace = 0;
@@ -140,6 +142,12 @@ export class ChargeBook {
 		return this.#roundsOf(jobId).get(round) ?? [];
 	}
 
+	/** Whether all of a dataset's charges that count, from the given index on, are per person. */
+	arePerPerson(dataset: string, from: number): boolean {
+		const others = this.#otherUnits.get(dataset) ?? [];
+		return others.findLast((charge) => counts(charge) && charge.place >= from) === undefined;
+	}
+
 	#roundsOf(jobId: string): Map<number, Charge[]> {
 		let rounds = this.#byRound.get(jobId);
 		if (rounds === undefined) {
@@ -181,8 +189,9 @@ export class ChargeBook {
 	}
 
 	#insert(charge: Charge): void {
-		const { chargeId, jobId, round } = charge.record;
+		const { chargeId, jobId, round, dataset, unit } = charge.record;
 		this.#charges.set(chargeId, charge);
+		if (unit !== "person") addTo(this.#otherUnits, dataset, charge);
 		addTo(this.#byJob, jobId, charge);
 		const rounds = this.#byRound.get(jobId);
 		if (rounds !== undefined) addTo(rounds, round, charge);

@@ -23,6 +23,7 @@ import {
 	viewOf,
 } from "./charges.ts";
 import {
+	type AccountUnit,
 	type ChargeRecord,
 	entryOf,
 	type LedgerEntry,
@@ -375,6 +376,16 @@ export class BudgetLedger {
 		return unitsOf(account, this.#tree, this.#charges.all(), (some) =>
 			this.#balances.epsilonOf(account, some),
 		);
+	}
+
+	/**
+	 * Returns the `unit` of {@link units} for a dataset's account, without reading all charges.
+	 * @throws AlthingError `budget.not_found`
+	 */
+	datasetUnit(dataset: string): AccountUnit {
+		const { id, unit, period } = this.#tree.require(dataset);
+		if (unit === undefined) return "record";
+		return this.#charges.arePerPerson(id, period.firstCharge) ? "person" : "mixed";
 	}
 
 	/** Returns all accounts, sorted by name. */

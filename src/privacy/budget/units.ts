@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
 import type { Account } from "./account.ts";
-import { type ChargeRecord, PARTITIONS, type Partition } from "./records.ts";
+import { type ChargeRecord, PARTITIONS, type Partition, type PrivacyUnit } from "./records.ts";
 
 /** The fields of a charge that state its unit. A charge per record has none of them. */
 export type ChargeUnit = Pick<ChargeRecord, "unit" | "sitesPerPerson" | "paired">;
@@ -16,6 +16,15 @@ export interface Protected {
 interface PartitionCost {
 	readonly partition: Partition;
 	readonly event: PrivacyEvent;
+}
+
+/** Returns the unit of a release, as views and logs state it. */
+export function unitOf({ person, coversOrganization }: Protected): {
+	readonly unit: PrivacyUnit;
+	readonly sitesPerPerson?: number;
+} {
+	if (person !== undefined) return { unit: "person", sitesPerPerson: person.sitesPerPerson };
+	return { unit: coversOrganization ? "organization" : "record" };
 }
 
 /**

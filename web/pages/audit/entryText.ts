@@ -1,5 +1,7 @@
 /** One-line summaries of audit entries. */
+
 import type { Entry, EntryType, FactsOf } from "../../../src/audit/entry.ts";
+import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import { counted, EXACT_TEXT, formatBytes, formatNumber, formatWords } from "../../format.ts";
 
 /** Returns the organization name of a peer id. */
@@ -16,8 +18,8 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 	"job.started": ({ participants }) => `With ${counted(participants.length, "organization")}`,
 	"job.restarted": ({ participant, afterInputs }) =>
 		`${participant.organization} restarted ${afterInputs ? "after" : "before"} inputs were shared`,
-	"budget.charged": ({ epsilonAfter, epsilonLimit }) =>
-		`The account is at ε ${formatNumber(epsilonAfter)} of ${formatNumber(epsilonLimit)}`,
+	"budget.charged": ({ epsilonAfter, epsilonLimit, accountUnit: unit }) =>
+		`The account is at ε ${formatNumber(epsilonAfter)} of ${formatNumber(epsilonLimit)} ${unitText({ unit })}`,
 	"release.made": ({ kind, round = 0, contributed, mechanism, epsilonSpent }) => {
 		// The log counts rounds from 0, and the dashboard from 1.
 		const result = `Result of ${kind === "round" ? `round ${round + 1}` : `a ${kind}`}`;

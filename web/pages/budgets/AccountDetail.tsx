@@ -1,5 +1,7 @@
 /** One budget account: its balance, spending, rules and change history. */
+
 import type { ComponentChildren } from "preact";
+import { unitNotes, unitText } from "../../../src/privacy/budget/unitText.ts";
 import {
 	Chart,
 	Confirm,
@@ -35,15 +37,21 @@ export function AccountDetail({
 	readonly withoutEnd: ComponentChildren;
 }) {
 	const { account, kind, epsilon, delta, epsilonSpent = Number.POSITIVE_INFINITY, frozen } = balance;
+	const notes = unitNotes(balance, formatNumber);
 	const shown = useQuery("budget.show", { dataset: account }, WHEN_CHARGED);
 	return (
 		<>
 			{frozen && <Notice tone="warning">Frozen: {frozen}</Notice>}
+			{notes.length > 0 && (
+				<Notice tone={balance.byUnit || balance.unit === "mixed" ? "warning" : "neutral"}>
+					{notes.join(" ")}
+				</Notice>
+			)}
 			<div class="stats">
 				<Stat
 					label="Epsilon spent"
 					value={formatNumber(epsilonSpent)}
-					detail={`of ${formatNumber(epsilon)}, at delta ${formatNumber(delta)}`}
+					detail={`of ${formatNumber(epsilon)} ${unitText(balance)}, at delta ${formatNumber(delta)}`}
 				/>
 				<Stat
 					label="Exact results"

@@ -67,7 +67,8 @@ export function balancesOf(
 }
 
 /** The cost of one job or query on one dataset. */
-export interface Expense extends Pick<ReportRow, "dataset" | "job" | "spender" | "purpose" | "lastAt"> {
+export interface Expense
+	extends Pick<ReportRow, "dataset" | "job" | "spender" | "purpose" | "unit" | "lastAt"> {
 	/** One epsilon per mechanism charged to each partition; infinite if there is no proven bound. */
 	readonly epsilons: Readonly<Record<ReportRow["partition"], number[]>>;
 }

@@ -81,6 +81,7 @@ const accountColumns = (withoutEnd: ComponentChildren): Column<Balance>[] => [
 		value: (one) => Math.round(100 * shareUsed(one)),
 		cell: (one) => <Spent name={one.account} of={one} />,
 	},
+	{ title: "Unit", value: (one) => one.unit },
 	{ title: "Exact results", value: (one) => one.exactResults, numeric: true },
 	{
 		title: "Remaining",
@@ -150,6 +151,7 @@ const EXPENSE_COLUMNS: Column<Expense>[] = [
 	{ title: "Dataset", value: (one) => one.dataset, cell: (one) => <AccountLink name={one.dataset} /> },
 	epsilonColumn("Training", "train"),
 	epsilonColumn("Test", "heldOut"),
+	{ title: "Unit", value: (one) => one.unit, secondary: true },
 	{ title: "When", value: (one) => one.lastAt, cell: (one) => <Time at={one.lastAt} />, secondary: true },
 ];
 

@@ -1,6 +1,7 @@
 /** A job's disclosure statement: what it reveals, to whom, and under which protection. */
 
 import type { StatedDisclosure } from "../../../src/audit/statedDisclosure.ts";
+import { type StatedUnit, unitText } from "../../../src/privacy/budget/unitText.ts";
 import { Notice, Section, Status } from "../../components/index.ts";
 import { EXACT_TEXT, formatNumber } from "../../format.ts";
 
@@ -53,11 +54,11 @@ export function privacyText({
 	promise,
 	disclosure,
 }: {
-	readonly promise?: { readonly epsilon: number; readonly delta: number } | undefined;
+	readonly promise?: ({ readonly epsilon: number; readonly delta: number } & StatedUnit) | undefined;
 	readonly disclosure?: StatedDisclosure | undefined;
 }): string {
 	if (disclosure?.items[0]?.protection === "exact") return sentence(disclosure.summary);
 	return promise
-		? `Epsilon ${formatNumber(promise.epsilon)}, delta ${formatNumber(promise.delta)}`
+		? `Epsilon ${formatNumber(promise.epsilon)}, delta ${formatNumber(promise.delta)} ${unitText(promise)}`
 		: sentence(EXACT_TEXT);
 }

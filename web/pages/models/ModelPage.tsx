@@ -1,5 +1,6 @@
 /** The page of one model: its metrics, files and model card. */
 
+import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { Code, Facts, Loaded, Page, Section, Stat, Table, Time } from "../../components/index.ts";
 import { counted, EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
@@ -56,7 +57,7 @@ export function ModelPage({ job }: { readonly job: string }) {
 							<Stat
 								label="Epsilon spent"
 								value={formatNumber(model.epsilon)}
-								detail={model.epsilon === undefined && EXACT_TEXT}
+								detail={model.epsilon === undefined ? EXACT_TEXT : unitText(model)}
 							/>
 							<Stat label="Parameters" value={formatCount(model.parameterCount)} />
 						</div>

@@ -1,5 +1,6 @@
 /** The page of one request, with everything needed to decide on it. */
 
+import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import {
 	Code,
 	Empty,
@@ -105,13 +106,13 @@ function Grounds({ request }: { readonly request: Request }) {
 	);
 }
 
-function Cost({ epsilonBefore, epsilonAfter, epsilonLimit, delta }: NonNullable<Request["budget"]>) {
+function Cost({ epsilonBefore, epsilonAfter, epsilonLimit, delta, unit }: NonNullable<Request["budget"]>) {
 	const added = epsilonAfter - epsilonBefore;
 	const left = epsilonLimit - epsilonAfter;
 	return (
 		<Section
 			title="Privacy cost"
-			description={`Epsilon of the dataset’s account, at delta ${formatNumber(delta)}. Excludes rounds that other jobs have yet to run.`}
+			description={`Epsilon of the dataset’s account ${unitText({ unit })}, at delta ${formatNumber(delta)}. Excludes rounds that other jobs have yet to run.`}
 		>
 			<Meter
 				label="Spent after this job"

@@ -90,13 +90,15 @@ function exportRows(exports: readonly ModelExport[]): Text[][] {
 	});
 }
 
-function privacyText({ usedRecords, safeguards, promise, epsilonSpent, disclosure }: JobRecord): Text {
+function privacyText(job: JobRecord): Text {
+	const { usedRecords, safeguards, promise, epsilonSpent, disclosure, unit } = job;
 	if (!usedRecords) return "no records read here";
 	// Without a disclosure statement, keep the wording that reports of older logs used.
 	if (!safeguards.includes("differential_privacy"))
 		return gap(disclosure === undefined ? "no differential privacy" : EXACT_TEXT);
 	const spent = epsilonSpent === null ? "differential privacy" : `epsilon ${epsilonText(epsilonSpent)} spent`;
-	const noised = promise === null ? spent : `${spent}\nlimit ${promise.epsilon}, delta ${promise.delta}`;
+	const limit = promise && `limit ${promise.epsilon}, delta ${promise.delta}`;
+	const noised = [spent, limit, unit].filter(Boolean).join("\n");
 	return exactStated(disclosure).length > 0 ? gap(`partly ${EXACT_TEXT}\nthe rest: ${noised}`) : noised;
 }
 

@@ -4,8 +4,8 @@ import { CONTROL_STATES } from "../../../audit/declarations/laws.ts";
 import { SERIES } from "../../../charts/colors.ts";
 import { type LawResult, stateText } from "../../assessment.ts";
 import {
+	budgetText,
 	counted,
-	epsilonText,
 	listText,
 	minuteText,
 	STATEMENT_LABELS,
@@ -123,11 +123,14 @@ function checksLine({ controls }: LawResult): Block {
 	);
 }
 
+const UNITS_NOTE =
+	'A bar marked "per person" bounds what they reveal about all rows of one person instead. A bar "in mixed units" adds charges per person to charges in another unit, and is not a guarantee per person.';
+
 function budgetChart({ recipe, registers }: Report): Block[] {
 	const bars = registers.processing.flatMap(({ dataset, budget }) => {
 		if (budget === null) return [];
 		const { epsilonSpent, epsilonLimit } = budget;
-		const text = `epsilon ${epsilonText(epsilonSpent)} of ${epsilonText(epsilonLimit)}`;
+		const text = budgetText(budget);
 		return [{ label: dataset, share: Math.min(1, epsilonSpent / epsilonLimit), text, color: SERIES[0] }];
 	});
 	if (bars.length === 0) return [];
@@ -147,6 +150,7 @@ function budgetChart({ recipe, registers }: Report): Block[] {
 				),
 			),
 		),
+		...(registers.processing.some(({ budget }) => budget?.unit) ? [paragraph(muted(UNITS_NOTE))] : []),
 	];
 }
 
