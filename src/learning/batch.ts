@@ -18,7 +18,7 @@ export interface Batch {
 }
 
 /**
- * Returns the selected rows of a batch, in the given order.
+ * Returns the selected rows of a batch, in the given order and not grouped by person.
  * @throws AlthingError `learning.invalid_argument` for a row that is out of range.
  */
 export function takeRows(data: Batch, rows: Uint32Array): Batch {
@@ -38,10 +38,15 @@ export function takeRows(data: Batch, rows: Uint32Array): Batch {
 }
 
 /**
- * @throws AlthingError `learning.invalid_batch` for wrong lengths or a label that is not one of the model's
- *   classes.
+ * @throws AlthingError `learning.invalid_batch` for wrong lengths, persons that do not partition the rows, or a label
+ *   that is not one of the model's classes.
  */
-export function requireBatch(model: Model, { features, labels, rows }: Batch): void {
+export function requireBatch(model: Model, { features, labels, rows, personStarts }: Batch): void {
+	if (personStarts !== undefined && !partitions(personStarts, rows))
+		throw new AlthingError(
+			"learning.invalid_batch",
+			"Each row of a batch must belong to exactly one person.",
+		);
 	if (!Number.isSafeInteger(rows) || features.length !== rows * model.inputs || labels.length !== rows) {
 		throw new AlthingError(
 			"learning.invalid_batch",
@@ -59,4 +64,10 @@ export function requireBatch(model: Model, { features, labels, rows }: Batch): v
 			{ row, classes },
 		);
 	}
+}
+
+function partitions(starts: Uint32Array, rows: number): boolean {
+	return (
+		starts.at(-1) === rows && starts.every((start, i) => (i === 0 ? start === 0 : start > starts[i - 1]!))
+	);
 }

@@ -17,6 +17,9 @@ export type Clipping =
 	| { readonly mode: "flat" | "automatic"; readonly norm: number }
 	| { readonly mode: "perLayer"; readonly norms: readonly number[] };
 
+/** Added to the norm in automatic clipping: gamma of Bu et al. 2022, arXiv:2206.07136. */
+export const AUTOMATIC_STABILITY = 0.01;
+
 /**
  * Returns the L2 bound on one example's contribution: C, or the root of the sum of the squared per-layer
  * norms.
@@ -87,4 +90,21 @@ function layerCount(model: Model): number {
 		(count, layer) => count + (layer.kind === "residual" ? layer.layers.length + 2 : 1),
 		0,
 	);
+}
+
+/**
+ * Returns how many of the first `examples` gradients are within their target in every group.
+ * @param squaredNorms examples x groups
+ */
+export function countWithin(
+	targets: Float32Array,
+	squaredNorms: ArrayLike<number>,
+	examples: number,
+): number {
+	let count = 0;
+	for (let example = 0; example < examples; example++) {
+		const first = example * targets.length;
+		if (targets.every((target, group) => squaredNorms[first + group]! <= target * target)) count += 1;
+	}
+	return count;
 }

@@ -35,9 +35,9 @@ export function ghostIsCheaper({ positions, d, p }: KernelSize): boolean {
 	return positions ** 2 * (d + p) + positions * d * p < PASSES * d * p;
 }
 
-/** Estimates how many values a DP-SGD step keeps per example. */
-export function exampleValues(model: ShapedModel): number {
-	return chainValues(model.layers, inputShapeOf(model));
+/** Estimates how many values a DP-SGD step keeps per row, if `rows` of them form an example. */
+export function exampleValues(model: ShapedModel, rows = 1): number {
+	return chainValues(model.layers, inputShapeOf(model), rows);
 }
 
 /** Recurrent steps that a step's graph unrolls, over all layers. */
@@ -52,35 +52,51 @@ export function unrolledSteps(model: ShapedModel): number {
 	return steps(model.layers, inputShapeOf(model));
 }
 
-function chainValues(layers: readonly Layer[], input: TensorShape): number {
+/** Returns the most tokens that one of the model's embeddings looks up for a row; 0 without embeddings. */
+export function embeddedTokens(model: ShapedModel): number {
+	const most = (layers: readonly Layer[], input: TensorShape): number => {
+		const shapes = chainShapes(layers, input);
+		const tokens = layers.map((layer, i) => {
+			if (layer.kind === "residual") return most(layer.layers, shapes[i]!);
+			return layer.kind === "embedding" ? shapes[i]![0] : 0;
+		});
+		return Math.max(0, ...tokens);
+	};
+	return most(model.layers, inputShapeOf(model));
+}
+
+function chainValues(layers: readonly Layer[], input: TensorShape, rows: number): number {
 	const shapes = chainShapes(layers, input);
 	return layers.reduce(
 		(total, layer, i) =>
-			total + 2 * sizeOf(shapes[i + 1]!) + gradientValues(layer, shapes[i]!, shapes[i + 1]!),
+			total + 2 * sizeOf(shapes[i + 1]!) + gradientValues(layer, shapes[i]!, shapes[i + 1]!, rows),
 		2 * sizeOf(input),
 	);
 }
 
 /** Returns the number of values that a layer's norms and sums need in addition to its output and error. */
-function gradientValues(layer: Layer, input: TensorShape, output: TensorShape): number {
+function gradientValues(layer: Layer, input: TensorShape, output: TensorShape, rows: number): number {
+	const perRow = (positions: number, d: number, p: number) => perExample(rows * positions, d, p) / rows;
 	switch (layer.kind) {
+		case "dense":
+			return rows === 1 ? 0 : perRow(1, input[0], layer.units);
 		case "conv2d":
 		case "depthwiseConv2d": {
 			const { size, count } = windowsOf(layer, input as readonly [number, number, number]);
 			const positions = sizeOf(count);
 			const d = sizeOf(size) * input[2]!;
 			const p = layer.kind === "conv2d" ? layer.filters : 1;
-			return d * positions + perExample(positions, d, p);
+			return d * positions + Math.max(perExample(positions, d, p), perRow(positions, d, p));
 		}
 		case "embedding":
-			return input[0] ** 2 + 2 * sizeOf(output);
+			return rows * input[0] ** 2 + 2 * sizeOf(output);
 		case "recurrent": {
 			const [steps, features] = input as readonly [number, number];
 			const width = GATES[layer.cell] * layer.units;
-			return 6 * steps * width + perExample(steps, features, width) + perExample(steps, layer.units, width);
+			return 6 * steps * width + perRow(steps, features, width) + perRow(steps, layer.units, width);
 		}
 		case "residual":
-			return chainValues(layer.layers, input) + sizeOf(output);
+			return chainValues(layer.layers, input, rows) + sizeOf(output);
 		case "layerNorm":
 		case "groupNorm":
 			return 4 * sizeOf(output);

@@ -108,8 +108,8 @@ export interface PrivateLocalTrainingPlan extends DescentRule {
 	 * either reveals whether a record is present.
 	 */
 	readonly expectedBatchSize: number;
-	/** The Poisson sample of this step: row numbers of the data, each record independently with the accounted rate. */
-	sampleRows(step: number): Uint32Array;
+	/** The Poisson sample of this step: each example independently with the accounted rate. The step consumes it. */
+	sample(step: number): Batch;
 	/**
 	 * Adds this step's accounted noise to the clipped sum in place, without retaining it. Also called for empty
 	 * samples.
@@ -125,7 +125,6 @@ export interface PrivateLocalTrainingPlan extends DescentRule {
 export async function trainLocallyInPrivate(
 	trainer: Trainer,
 	start: Float32Array,
-	data: Batch,
 	plan: PrivateLocalTrainingPlan,
 ): Promise<LocalUpdate> {
 	requireCount("number of local steps", plan.steps);
@@ -133,7 +132,7 @@ export async function trainLocallyInPrivate(
 	const parameters = start.slice();
 	const descent = new Descent(plan, parameters);
 	for (let step = 0; step < plan.steps; step++) {
-		const batch = takeRows(data, plan.sampleRows(step));
+		const batch = plan.sample(step);
 		const clipped = await trainer.clippedGradientSum(parameters, batch, plan.clipping);
 		// The noise grid is finer than float32 precision.
 		const sum = inDoubles(clipped.sum);

@@ -1,5 +1,6 @@
 /** Chooses the batch sizes for which graphs are compiled. */
-import { exampleValues } from "../gradientCost.ts";
+import { embeddedTokens, exampleValues } from "../gradientCost.ts";
+import { MODEL_LIMITS } from "../layers.ts";
 import type { Model } from "../model.ts";
 
 /**
@@ -20,4 +21,25 @@ export function chunkSizes(model: Model): readonly number[] {
 	const rows = MEMORY_BYTES / (4 * exampleValues(model));
 	const fitting = SIZES.filter((size) => size <= rows);
 	return fitting.length > 0 ? fitting : [SMALLER.find((size) => size <= rows) ?? 1];
+}
+
+/** Each number of rows per example needs its own graph, so it gets only one size. */
+const GROUPED_SIZES = [256, 128, 64, 32, ...SMALLER] as const;
+
+/**
+ * Returns the rows in a chunk whose examples have `rowsPerExample` rows each, or undefined if one such example does
+ * not fit. The chunk needs no more memory than the budget for {@link chunkSizes}.
+ * @param rowsPerExample a power of two
+ */
+export function groupedChunkSize(model: Model, rowsPerExample: number): number | undefined {
+	// The margin of clippingTargets covers an embedding's gradient up to this many tokens.
+	if (rowsPerExample * embeddedTokens(model) > MODEL_LIMITS.tokens) return undefined;
+	const rows = MEMORY_BYTES / (4 * exampleValues(model, rowsPerExample));
+	return GROUPED_SIZES.find((size) => size <= rows && size >= rowsPerExample);
+}
+
+/** Returns an upper estimate of a chunk's memory in bytes, for examples of up to `rowsPerExample` rows. */
+export function chunkBytes(model: Model, rowsPerExample = 1): number {
+	const ofRows = 4 * chunkSizes(model).at(-1)! * exampleValues(model);
+	return rowsPerExample === 1 ? ofRows : Math.max(ofRows, MEMORY_BYTES);
 }

@@ -20,13 +20,20 @@ import { buildProgram } from "./programs.ts";
 const graphs = new CompiledGraphs();
 
 /** The ONNX file of one program of one model at one batch size, with a float32 input for each tensor. */
-function compileProgram(ops: GraphEmitter, model: Model, kind: ProgramKind, size: number): Uint8Array {
+function compileProgram(
+	ops: GraphEmitter,
+	model: Model,
+	kind: ProgramKind,
+	size: number,
+	rowsPerExample: number,
+): Uint8Array {
 	const slots = parameterLayout(model);
 	const masks = dropoutSizes(model).map((values, i) => ({ name: maskName(i), shape: [size, values] }));
 	const result = buildProgram(ops, model, kind, {
 		features: "features",
 		labels: "labels",
 		weights: "weights",
+		rowsPerExample,
 		clippingNorms: "clippingNorms",
 		dropoutMasks: kind === "logits" ? [] : masks.map(({ name }) => name),
 		parameters: slots.map((slot) => slot.name),
@@ -46,7 +53,7 @@ function compileProgram(ops: GraphEmitter, model: Model, kind: ProgramKind, size
 	if (kind !== "logits" && kind !== "gradient") {
 		const groups = clippingGroups(model, kind).length;
 		inputs.push({ name: "clippingNorms", shape: [1, groups] });
-		outputs.push({ name: "squaredNorms", shape: [size, groups] });
+		outputs.push({ name: "squaredNorms", shape: [size / rowsPerExample, groups] });
 		ops.expose(result.squaredNorms!, "squaredNorms");
 	}
 	return encodeOnnxModel({
@@ -76,10 +83,10 @@ export function createOnnxBackend(model: Model, threads = 1): Backend {
 	graphs.open(owner);
 	let open = true;
 
-	const compile = async (kind: ProgramKind, size: number) => {
+	const compile = async (kind: ProgramKind, size: number, rowsPerExample: number) => {
 		const block = inputShapeOf(model).length === 3 ? await channelBlock() : undefined;
 		const ops = block === undefined ? new GraphEmitter() : new BlockedEmitter(block, size);
-		const file = compileProgram(ops, model, kind, size);
+		const file = compileProgram(ops, model, kind, size, rowsPerExample);
 		// Threads that scatter to the same row race and lose terms, which would break the clipping bound.
 		const scatters = ops.nodes.some(({ opType }) => opType === "ScatterND");
 		return await createSession(file, scatters ? 1 : threads);
@@ -88,7 +95,7 @@ export function createOnnxBackend(model: Model, threads = 1): Backend {
 	return {
 		name: "onnxruntime-node (CPU)",
 		async run(kind: ProgramKind, inputs: ProgramInputs): Promise<ProgramOutputs> {
-			const { size, parameters } = inputs;
+			const { size, parameters, rowsPerExample = 1 } = inputs;
 			const matrix = (values: Float32Array) => new Tensor("float32", values, [size, values.length / size]);
 			const feeds: Record<string, Tensor> = { features: matrix(inputs.features) };
 			for (const { name, shape, offset, length } of slots) {
@@ -108,8 +115,8 @@ export function createOnnxBackend(model: Model, threads = 1): Backend {
 			}
 			const results = await graphs.use(
 				owner,
-				`${kind} ${size}`,
-				() => compile(kind, size),
+				`${kind} ${size} ${rowsPerExample}`,
+				() => compile(kind, size, rowsPerExample),
 				(session) => session.run(feeds),
 			);
 			const array = (name: string) => results[name]!.data as Float32Array;

@@ -144,8 +144,10 @@ export interface ProgramInputs {
 	/** size x inputs, row-major. */
 	readonly features: Float32Array;
 	readonly labels: Float32Array;
-	/** 1 for a real row, 0 for padding. */
+	/** A real row's weight in its example's gradient, and 0 for padding. */
 	readonly weights: Float32Array;
+	/** The number of consecutive rows that are clipped as one example. It divides `size`, and is 1 by default. */
+	readonly rowsPerExample?: number;
 	/** One norm for each clipping group; unused by `logits` and `gradient`. */
 	readonly clippingNorms: Float32Array;
 	/** For each dropout layer in order, size x values of 0 or 1 / (1 - rate); none for `logits`. */
@@ -160,7 +162,7 @@ export interface ProgramOutputs {
 	readonly logits: Float32Array;
 	/** One array for each slot of the parameter layout, in order; none for `logits`. */
 	readonly gradients: readonly Float32Array[];
-	/** size x clipping groups, the gradient's squared norms before clipping; empty without clipping. */
+	/** examples x clipping groups, the gradient's squared norms before clipping; empty without clipping. */
 	readonly squaredNorms: Float32Array;
 }
 

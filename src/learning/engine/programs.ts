@@ -6,7 +6,7 @@
  * - `flat`, `perLayer`, `automatic`: the same with each example's gradient clipped first (see
  *   ../clipping.ts), and left out (counted as zero) where it is not finite.
  */
-import { clippingGroups } from "../clipping.ts";
+import { AUTOMATIC_STABILITY, clippingGroups } from "../clipping.ts";
 import { type Model, outputUnits } from "../model.ts";
 import { inputShapeOf } from "../shapes.ts";
 import type { ProgramKind, TensorOperations } from "./operations.ts";
@@ -21,6 +21,8 @@ export interface ProgramTensors<T> {
 	readonly labels: T;
 	/** [size, 1] */
 	readonly weights: T;
+	/** See `ProgramInputs`. */
+	readonly rowsPerExample: number;
 	/** [1, groups] */
 	readonly clippingNorms: T;
 	/** One [size, values] mask per dropout layer, in order. */
@@ -33,12 +35,9 @@ export interface ProgramResult<T> {
 	readonly logits: T;
 	/** One for each slot of the parameter layout; none for `logits`. */
 	readonly gradients: readonly T[];
-	/** [size, groups]; present only for clipping programs. */
+	/** [examples, groups]; present only for clipping programs. */
 	readonly squaredNorms?: T;
 }
-
-/** Added to the norm in automatic clipping: gamma of Bu et al. 2022, arXiv:2206.07136. */
-const AUTOMATIC_STABILITY = 0.01;
 
 /** Runs (eager) or emits (compiled) one program. */
 export function buildProgram<T>(
@@ -49,8 +48,10 @@ export function buildProgram<T>(
 ): ProgramResult<T> {
 	const masks = tensors.dropoutMasks.values();
 	const shape = inputShapeOf(model);
+	const { rowsPerExample, weights, clippingNorms } = tensors;
 	const network = chain(model.layers, {
 		ops,
+		rowsPerExample,
 		shape,
 		input: fromRows(ops, tensors.features, shape),
 		parameters: tensors.parameters,
@@ -60,13 +61,14 @@ export function buildProgram<T>(
 	if (kind === "logits") return { logits, gradients: [] };
 
 	const outputError = lossGradient(ops, model, logits, tensors.labels);
-	if (kind === "gradient") {
-		// Weighting the output error weights every layer's: the backward pass is linear in it.
-		const layers = network.backward(ops.multiply(outputError, tensors.weights));
-		return { logits, gradients: sums(layers, () => undefined) };
-	}
-	const layers = network.backward(outputError);
-	const { squaredNorms, factors } = clippingFactors(ops, model, kind, layers, tensors);
+	const weightsFirst = kind === "gradient" || rowsPerExample > 1;
+	// Weighting the output error weights every layer's: the backward pass is linear in it.
+	const layers = network.backward(weightsFirst ? ops.multiply(outputError, weights) : outputError);
+	if (kind === "gradient") return { logits, gradients: sums(layers, () => undefined) };
+	const { squaredNorms, factors } = clippingFactors(ops, model, kind, layers, {
+		clippingNorms,
+		weights: weightsFirst ? ops.constant(1) : weights,
+	});
 	return { logits, gradients: sums(layers, factors), squaredNorms };
 }
 
@@ -95,7 +97,7 @@ function clippingFactors<T>(
 	model: Model,
 	mode: "flat" | "perLayer" | "automatic",
 	layers: readonly LayerGradient<T>[],
-	tensors: ProgramTensors<T>,
+	tensors: Pick<ProgramTensors<T>, "clippingNorms" | "weights">,
 ): { squaredNorms: T; factors: (layer: number) => RowFactors<T> } {
 	const add = (terms: readonly T[]) => terms.reduce((sum, term) => ops.add(sum, term));
 	const groups = clippingGroups(model, mode);

@@ -73,6 +73,7 @@ export async function createTfjsBackend(model: Model): Promise<Backend> {
 					features: matrix(inputs.features),
 					labels: matrix(inputs.labels),
 					weights: matrix(inputs.weights),
+					rowsPerExample: inputs.rowsPerExample ?? 1,
 					clippingNorms: tf.tensor2d(inputs.clippingNorms, [1, inputs.clippingNorms.length]),
 					dropoutMasks: inputs.dropoutMasks.map(matrix),
 					parameters: slots.map((slot) =>

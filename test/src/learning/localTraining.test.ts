@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { takeRows } from "../../../src/learning/batch.ts";
 import {
 	type PrivateLocalTrainingPlan,
 	trainLocally,
@@ -131,7 +132,7 @@ describe("private local steps", () => {
 		clipping: { mode: "flat", norm: 0.5 },
 		expectedBatchSize: 20,
 		learningRate: 1,
-		sampleRows: () => new Uint32Array(0),
+		sample: () => empty,
 		addNoise: () => {},
 		...overrides,
 	});
@@ -139,7 +140,11 @@ describe("private local steps", () => {
 	test("a step is the clipped sum over the sample, divided by the expected batch size", async () => {
 		const data = randomBatch(model, 40, 5);
 		const rows = Uint32Array.of(3, 17, 39);
-		const { delta } = await trainLocallyInPrivate(trainer, common, data, plan({ sampleRows: () => rows }));
+		const { delta } = await trainLocallyInPrivate(
+			trainer,
+			common,
+			plan({ sample: () => takeRows(data, rows) }),
+		);
 		const sample: Batch = {
 			features: Float32Array.from(
 				[...rows].flatMap((row) => [...data.features.subarray(8 * row, 8 * row + 8)]),
@@ -160,7 +165,6 @@ describe("private local steps", () => {
 		const { delta, steps } = await trainLocallyInPrivate(
 			trainer,
 			common,
-			randomBatch(model, 5, 1),
 			plan({ steps: 2, addNoise: (sum, step) => void sum.set(sum.map((value) => value + step + 1)) }),
 		);
 		expect(steps).toBe(2);
@@ -173,13 +177,16 @@ describe("private local steps", () => {
 		const { delta } = await trainLocallyInPrivate(
 			trainer,
 			common,
-			data,
 			plan({
 				steps: 80,
 				clipping: { mode: "flat", norm: 1 },
 				expectedBatchSize: 100,
 				learningRate: 0.8,
-				sampleRows: () => Uint32Array.from({ length: 1000 }, (_, i) => i).filter(() => random() < 0.1),
+				sample: () =>
+					takeRows(
+						data,
+						Uint32Array.from({ length: 1000 }, (_, i) => i).filter(() => random() < 0.1),
+					),
 				addNoise: (sum) => {
 					// Irwin-Hall(12) - 6 is close enough to a standard normal for a test of learning.
 					sum.forEach((value, i) => {
@@ -198,8 +205,7 @@ describe("private local steps", () => {
 			trainLocallyInPrivate(
 				trainer,
 				common,
-				randomBatch(model, 5, 1),
-				plan({ sampleRows: () => Uint32Array.of(5) }),
+				plan({ sample: () => takeRows(randomBatch(model, 5, 1), Uint32Array.of(5)) }),
 			),
 		).rejects.toMatchObject({ code: "learning.invalid_argument" });
 	});
@@ -210,9 +216,9 @@ describe("private local steps", () => {
 		{ learningRate: -1 },
 		{ clipping: { mode: "flat" as const, norm: 0 } },
 	])("refuses %o", async (overrides) => {
-		await expect(
-			trainLocallyInPrivate(trainer, common, randomBatch(model, 5, 1), plan(overrides)),
-		).rejects.toMatchObject({ code: "learning.invalid_argument" });
+		await expect(trainLocallyInPrivate(trainer, common, plan(overrides))).rejects.toMatchObject({
+			code: "learning.invalid_argument",
+		});
 	});
 });
 

@@ -59,6 +59,7 @@ async function convolved(ops: GraphEmitter): Promise<Float32Array> {
 		shape: [SIDE, SIDE, CHANNELS],
 		input: "x",
 		parameters: ["kernel"],
+		rowsPerExample: 1,
 		nextDropoutMask: () => undefined,
 	});
 	const { input, parameters } = pass.backward("x");

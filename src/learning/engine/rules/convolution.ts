@@ -3,7 +3,7 @@ import { ghostIsCheaper } from "../../gradientCost.ts";
 import type { LayerOf } from "../../layers.ts";
 import { type Windows, windowsOf } from "../../shapes.ts";
 import type { ImageSize, TensorOperations } from "../operations.ts";
-import type { LayerContext, LayerPass, ParameterGradient } from "./layerRule.ts";
+import type { Examples, LayerContext, LayerPass, ParameterGradient } from "./layerRule.ts";
 import { instantiated, positional } from "./perExample.ts";
 
 /**
@@ -29,13 +29,13 @@ export function conv2d<T>(layer: LayerOf<"conv2d">, context: LayerContext<T>): L
 		const errors = () => ops.reshape(error, [-1, size.p, size.positions]);
 		if (ghostIsCheaper(size)) {
 			const byPosition = (matrix: T) => ops.transpose(matrix, [0, 2, 1]);
-			return positional(ops, byPosition(unfolded()), byPosition(errors()), size, kernelShape);
+			return positional(context, byPosition(unfolded()), byPosition(errors()), size, kernelShape);
 		}
 		const tensor = { shape: kernelShape, columns: size.p };
 		const direct = ops.kernelGradients?.(input, error, convolution);
 		if (direct === undefined)
-			return instantiated(ops, () => ops.batchMatmul(unfolded(), errors(), { b: true }), tensor);
-		const { squaredNorm, sum } = instantiated(ops, direct.each, tensor, direct.total);
+			return instantiated(context, () => ops.batchMatmul(unfolded(), errors(), { b: true }), tensor);
+		const { squaredNorm, sum } = instantiated(context, direct.each, tensor, direct.total);
 		return { squaredNorm, sum: (rows) => sum(rows).map(direct.asKernel) };
 	};
 	return {
@@ -47,7 +47,7 @@ export function conv2d<T>(layer: LayerOf<"conv2d">, context: LayerContext<T>): L
 					? [kernelGradient(error)]
 					: [
 							kernelGradient(error),
-							channelSums(ops, () => error, { channels: layer.filters, pixels: size.positions }),
+							channelSums(context, () => error, { channels: layer.filters, pixels: size.positions }),
 						],
 		}),
 	};
@@ -70,7 +70,7 @@ export function depthwiseConv2d<T>(
 
 	const kernelGradient = (error: T): ParameterGradient<T> =>
 		instantiated(
-			ops,
+			context,
 			() => {
 				// [rows, offsets x channels, positions] and [rows, channels, positions], by channel.
 				const offsets = windows.size[0] * windows.size[1];
@@ -94,21 +94,22 @@ export function depthwiseConv2d<T>(
 			parameters:
 				bias === undefined
 					? [kernelGradient(error)]
-					: [kernelGradient(error), channelSums(ops, () => error, { channels, pixels: positions })],
+					: [kernelGradient(error), channelSums(context, () => error, { channels, pixels: positions })],
 		}),
 	};
 }
 
 /** The gradient with respect to a value added at every pixel of a channel, or that multiplies them. */
 export function channelSums<T>(
-	ops: TensorOperations<T>,
+	examples: Examples<T>,
 	terms: () => T,
 	{ channels, pixels }: { readonly channels: number; readonly pixels: number },
 ): ParameterGradient<T> {
+	const { ops } = examples;
 	const sums = (images: T) =>
 		ops.pixelSums?.(images, channels, pixels) ??
 		ops.reshape(ops.sumLast(ops.reshape(images, [-1, channels, pixels]), pixels), [-1, channels]);
-	return instantiated(ops, () => sums(terms()), { shape: [channels], columns: channels });
+	return instantiated(examples, () => sums(terms()), { shape: [channels], columns: channels });
 }
 
 /** Every window as a column: [rows, d, positions], d running over window rows, columns, then channels. */

@@ -12,10 +12,13 @@ import type { LayerContext, LayerPass } from "./layerRule.ts";
  */
 export function embedding<T>(
 	layer: LayerOf<"embedding">,
-	{ ops, input, shape, parameters }: LayerContext<T>,
+	{ ops, input: byRow, shape, parameters, rowsPerExample }: LayerContext<T>,
 ): LayerPass<T> {
 	const { vocabulary, units } = layer;
-	const tokens = shape[0];
+	// An example's rows are one long sequence here, because they may share tokens.
+	const tokens = rowsPerExample * shape[0];
+	const regrouped = (x: T, to: readonly number[]) => (rowsPerExample === 1 ? x : ops.reshape(x, [-1, ...to]));
+	const input = regrouped(byRow, [tokens]);
 	const validity = ops.nanUnlessIndex(input, vocabulary);
 	const rows = ops.gather(parameters[0]!, input, vocabulary);
 
@@ -30,15 +33,16 @@ export function embedding<T>(
 		return ops.multiply(ops.batchMatmul(equal, error), first);
 	};
 	return {
-		output: ops.add(rows, ops.reshape(validity, [-1, tokens, 1])),
-		backward: (error) => {
+		output: regrouped(ops.add(rows, ops.reshape(validity, [-1, tokens, 1])), [shape[0], units]),
+		backward: (errorByRow) => {
+			const error = regrouped(errorByRow, [tokens, units]);
 			let formed: T | undefined;
 			const byToken = () => {
 				formed ??= atFirstPlace(error);
 				return formed;
 			};
 			return {
-				input: () => ops.multiply(input, ops.constant(0)),
+				input: () => ops.multiply(byRow, ops.constant(0)),
 				parameters: [
 					{
 						squaredNorm: () => {

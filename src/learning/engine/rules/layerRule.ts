@@ -9,12 +9,20 @@
  * arXiv:2210.00038). Where it is cheaper, the norms |G| also come from a and e (ghost norm, Goodfellow 2015,
  * arXiv:1510.01799; Li et al. 2022, arXiv:2110.05679). Otherwise G is instantiated and gives both the norms
  * and the sum.
+ *
+ * If the unit of privacy is the person, several consecutive rows form one example, and G is the sum of their gradients.
+ * Only the parameter gradients join them; norms and factors then have one row per example.
  */
 import type { TensorShape } from "../../shapes.ts";
 import type { TensorOperations } from "../operations.ts";
 
-export interface LayerContext<T> {
+/** The operations on a batch, and how its rows form examples. */
+export interface Examples<T> {
 	readonly ops: TensorOperations<T>;
+	readonly rowsPerExample: number;
+}
+
+export interface LayerContext<T> extends Examples<T> {
 	/** Shape of one example's input. */
 	readonly shape: TensorShape;
 	readonly input: T;

@@ -12,10 +12,8 @@ import { channelSums } from "./convolution.ts";
 import type { LayerContext, LayerPass } from "./layerRule.ts";
 import { instantiated, summedOverPositions } from "./perExample.ts";
 
-export function layerNorm<T>(
-	layer: LayerOf<"layerNorm">,
-	{ ops, input, shape, parameters }: LayerContext<T>,
-): LayerPass<T> {
+export function layerNorm<T>(layer: LayerOf<"layerNorm">, context: LayerContext<T>): LayerPass<T> {
+	const { ops, input, shape, parameters } = context;
 	const [scale, bias] = parameters;
 	const features = shape.at(-1)!;
 	const normalized = normalize(ops, ops.reshape(input, [-1, features]), features, layer.epsilon);
@@ -26,8 +24,8 @@ export function layerNorm<T>(
 		backward: (error) => {
 			const sums = (terms: () => T) =>
 				shape.length === 1
-					? instantiated(ops, terms, { shape: [features], columns: features })
-					: summedOverPositions(ops, terms, { positions: shape[0], n: features });
+					? instantiated(context, terms, { shape: [features], columns: features })
+					: summedOverPositions(context, terms, { positions: shape[0], n: features });
 			return {
 				input: () =>
 					ops.reshape(normalized.backward(ops.reshape(ops.multiply(error, scale!), [-1, features])), back),
@@ -37,10 +35,8 @@ export function layerNorm<T>(
 	};
 }
 
-export function groupNorm<T>(
-	layer: LayerOf<"groupNorm">,
-	{ ops, input, shape, parameters }: LayerContext<T>,
-): LayerPass<T> {
+export function groupNorm<T>(layer: LayerOf<"groupNorm">, context: LayerContext<T>): LayerPass<T> {
+	const { ops, input, shape, parameters } = context;
 	const [height, width, channels] = shape as readonly [number, number, number];
 	const [scale, bias] = parameters.map((vector) => ops.reshape(vector, [1, channels, 1, 1]));
 	const groupSize = sizeOf(shape) / layer.groups;
@@ -53,8 +49,8 @@ export function groupNorm<T>(
 			input: () =>
 				ops.reshape(normalized.backward(ops.reshape(ops.multiply(error, scale!), [-1, groupSize])), back),
 			parameters: [
-				channelSums(ops, () => ops.multiply(error, values), { channels, pixels: height * width }),
-				channelSums(ops, () => error, { channels, pixels: height * width }),
+				channelSums(context, () => ops.multiply(error, values), { channels, pixels: height * width }),
+				channelSums(context, () => error, { channels, pixels: height * width }),
 			],
 		}),
 	};

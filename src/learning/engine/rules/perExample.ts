@@ -4,8 +4,7 @@
  */
 import { ghostIsCheaper, type KernelSize } from "../../gradientCost.ts";
 import { sizeOf } from "../../shapes.ts";
-import type { TensorOperations } from "../operations.ts";
-import type { ParameterGradient } from "./layerRule.ts";
+import type { Examples, ParameterGradient } from "./layerRule.ts";
 
 /**
  * An upper bound on what the sums of up to 5e7 products below can lose to float32 underflow: 2^-126 each,
@@ -18,20 +17,24 @@ const ROUNDING = 2 ** -24;
 /**
  * Computes norms and sums from instantiated per-example gradients. The measured values are the summed values,
  * so rounding errors in computing them cannot break the clipping bound.
- * @param gradients G of every example, [rows, m, columns] or [rows, columns]
+ * @param gradients the gradient of every row, [rows, m, columns] or [rows, columns]
  * @param shape the parameter tensor's shape, with m x columns values
  * @param plainSum a cheaper unclipped sum, if there is one
  */
 export function instantiated<T>(
-	ops: TensorOperations<T>,
+	{ ops, rowsPerExample }: Examples<T>,
 	gradients: () => T,
 	{ shape, columns }: { readonly shape: readonly number[]; readonly columns: number },
 	plainSum?: () => T,
 ): ParameterGradient<T> {
 	const size = sizeOf(shape);
+	const joined = (rows: T) => {
+		const sums = ops.sumSteps(ops.reshape(rows, [-1, rowsPerExample, size]), rowsPerExample, size);
+		return ops.reshape(sums, [-1, size / columns, columns]);
+	};
 	let formed: T | undefined;
 	const form = () => {
-		formed ??= gradients();
+		formed ??= rowsPerExample === 1 ? gradients() : joined(gradients());
 		return formed;
 	};
 	return {
@@ -52,23 +55,29 @@ export function instantiated<T>(
 /**
  * Computes norms and sums for a d x p kernel shared by T positions, where G = sum over t of a_t^T e_t. Uses
  * ghost norms or instantiation, whichever is cheaper (mixed ghost clipping, Bu et al. 2022,
- * arXiv:2205.10683).
+ * arXiv:2205.10683). An example's further rows are further positions.
  * @param a [rows, positions, d]
  * @param e [rows, positions, p]
  * @param shape the parameter tensor's shape, with d x p values
  */
 export function positional<T>(
-	ops: TensorOperations<T>,
+	examples: Examples<T>,
 	a: T,
 	e: T,
 	size: KernelSize,
 	shape: readonly number[],
 ): ParameterGradient<T> {
+	const { ops, rowsPerExample } = examples;
 	const { positions, d, p } = size;
+	if (rowsPerExample > 1) {
+		const all = rowsPerExample * positions;
+		const [inputs, errors] = [ops.reshape(a, [-1, all, d]), ops.reshape(e, [-1, all, p])];
+		return positional({ ops, rowsPerExample: 1 }, inputs, errors, { positions: all, d, p }, shape);
+	}
 	const flat = () => ops.matmul(ops.reshape(a, [-1, d]), ops.reshape(e, [-1, p]), { a: true });
 	const plainSum = () => ops.reshape(flat(), shape);
 	if (!ghostIsCheaper(size)) {
-		return instantiated(ops, () => ops.batchMatmul(a, e, { a: true }), { shape, columns: p }, plainSum);
+		return instantiated(examples, () => ops.batchMatmul(a, e, { a: true }), { shape, columns: p }, plainSum);
 	}
 	return {
 		squaredNorm: () => {
@@ -108,9 +117,12 @@ export function positional<T>(
  * @param terms [rows, positions, n]
  */
 export function summedOverPositions<T>(
-	ops: TensorOperations<T>,
+	examples: Examples<T>,
 	terms: () => T,
 	{ positions, n }: { readonly positions: number; readonly n: number },
 ): ParameterGradient<T> {
-	return instantiated(ops, () => ops.sumSteps(terms(), positions, n), { shape: [n], columns: n });
+	return instantiated(examples, () => examples.ops.sumSteps(terms(), positions, n), {
+		shape: [n],
+		columns: n,
+	});
 }

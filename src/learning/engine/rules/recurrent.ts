@@ -28,10 +28,8 @@ interface CellStep<T> {
 /** Computes one step of a cell from the input's contribution to the gates and the previous state. */
 type Cell<T> = (fromInput: T, state: State<T>) => CellStep<T>;
 
-export function recurrent<T>(
-	layer: LayerOf<"recurrent">,
-	{ ops, input, shape, parameters }: LayerContext<T>,
-): LayerPass<T> {
+export function recurrent<T>(layer: LayerOf<"recurrent">, context: LayerContext<T>): LayerPass<T> {
+	const { ops, input, shape, parameters } = context;
 	const [steps, features] = shape as readonly [number, number];
 	const { units, sequences } = layer;
 	const [kernel, recurrentKernel, bias] = parameters as readonly [T, T, T];
@@ -75,7 +73,7 @@ export function recurrent<T>(
 			units,
 		);
 		const ofKernel = (a: T, e: T, d: number, p: number) =>
-			positional(ops, a, e, { positions: steps, d, p }, [d, p]);
+			positional(context, a, e, { positions: steps, d, p }, [d, p]);
 		let ofRecurrentKernel = ofKernel(before, errors, units, width);
 		if (layer.cell === "gru") {
 			const resetBefore = stack(
@@ -94,7 +92,7 @@ export function recurrent<T>(
 			parameters: [
 				ofKernel(input, errors, features, width),
 				ofRecurrentKernel,
-				summedOverPositions(ops, () => errors, { positions: steps, n: width }),
+				summedOverPositions(context, () => errors, { positions: steps, n: width }),
 			],
 		};
 	};

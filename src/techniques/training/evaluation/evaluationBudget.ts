@@ -35,10 +35,15 @@ interface EvaluatedJob {
 	readonly training: EvaluationKeys;
 }
 
-/** A new job with its share filled in. Gossip has no global model to evaluate, and a job on all records has no held-out ones. */
+/** Whether a job releases evaluations. Gossip has no global model to evaluate, and a job on all records has no test set. */
+export function releasesEvaluations({ schedule, records }: EvaluationKeys): boolean {
+	return schedule !== "gossip" && records !== "all";
+}
+
+/** A new job with its share filled in. */
 export function withFinalEvaluation<Spec extends EvaluatedJob>(spec: Spec): Spec {
 	const { training } = spec;
-	if (training.schedule === "gossip" || training.records === "all") return spec;
+	if (!releasesEvaluations(training)) return spec;
 	const { finalEvaluationShare = DEFAULT_SHARE } = training;
 	return { ...spec, training: { ...training, finalEvaluationShare } };
 }

@@ -3,7 +3,7 @@
  *
  * Each participant sums its held-out records' loss, score and 1 - score. A record adds at most 1 to the first and splits 1
  * between the other two, so the L2 sensitivity is sqrt(2). Releasing the count instead of 1 - score would cost sqrt(3) and
- * about double the interval.
+ * about double the interval. A person adds the means over their records, which have the same bounds.
  *
  * Nothing is clamped, so every record has the same weight however large its organization is. A sum may wrap around the
  * ring instead, which is post-processing. Each sum is therefore sent a second time on a coarse grid, which adds almost no
@@ -14,13 +14,13 @@ import type { RoundCharge } from "../../../jobs/charges.ts";
 import { knownShares, type Participation } from "../../../jobs/participation.ts";
 import type { LocalContribution } from "../../../jobs/sumRounds.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
-import { gaussian } from "../../../privacy/accounting/events.ts";
 import { PARTITIONS } from "../../../privacy/budget/records.ts";
 import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
 import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { slackEpsilon } from "../../../privacy/slack.ts";
+import { releaseEvent, type SitesChoice, sitesOf } from "../plan/noise/severalSites.ts";
 import { LOSS_BOUND, metricsOf, type RoundMetrics } from "./metrics.ts";
 
 const SUMS = 3;
@@ -58,7 +58,7 @@ export interface FinalEvaluationPlan {
 /** The keys of a job's `privacy` that the final evaluation depends on. */
 type Privacy =
 	| { readonly mechanism: "none" }
-	| { readonly mechanism: string; readonly epsilon: number; readonly unit: string };
+	| ({ readonly mechanism: string; readonly epsilon: number; readonly unit: string } & SitesChoice);
 
 function protectsOrganizations(privacy: Privacy): boolean {
 	return "unit" in privacy && privacy.unit === "client";
@@ -164,15 +164,20 @@ export function finalCharges(
 	samplerDistance: number,
 ): RoundCharge[] {
 	if (!("epsilon" in privacy)) return [];
+	const releases = privacy.mechanism === "site_gaussian" ? sitesOf(privacy) : 1;
 	const extraDelta = slackDelta({
 		sigmaLocal,
-		length: FINAL_RING.length,
+		length: FINAL_RING.length * releases,
 		maximumContributors: participants,
 		samplerDistance,
 		epsilon: slackEpsilon(privacy.epsilon),
 	});
 	const partitions = protectsOrganizations(privacy) ? PARTITIONS : (["heldOut"] as const);
-	return partitions.map((partition) => ({ partition, event: gaussian(noiseMultiplier), extraDelta }));
+	return partitions.map((partition) => ({
+		partition,
+		event: releaseEvent(privacy, 1, noiseMultiplier),
+		extraDelta,
+	}));
 }
 
 /** The mechanism's parameters, for the records that an auditor reads. */

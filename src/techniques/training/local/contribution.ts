@@ -30,7 +30,7 @@ import { robustUpdate } from "../release/robustUpdate.ts";
 import { roundCompression } from "../release/roundCompression.ts";
 import { clearChoiceOf } from "../robustness/robustnessChoice.ts";
 import type { OwnLoop } from "./attachedTrainer.ts";
-import type { LocalData } from "./localData.ts";
+import { inUnitOf, type LocalData } from "./localData.ts";
 import { INITIAL_LOCAL_STATE, type LocalState } from "./localState.ts";
 import { type LocalContext, modelHere, plainSteps, runLocalSteps } from "./localSteps.ts";
 import { finishedPersonal, personalRound } from "./personalModel.ts";
@@ -91,7 +91,7 @@ export class LocalTrainer {
 	readonly #roundingWords: FillWords;
 	readonly #samplers = new Map<number, GaussianSampler>();
 	readonly #localNoise: LocalNoise | undefined;
-	/** With correlated noise, each training record's slot in the cycle. */
+	/** With correlated noise, each training example's slot in the cycle. */
 	readonly #slots: Uint32Array | undefined;
 	#root: Dataset | undefined;
 
@@ -112,7 +112,8 @@ export class LocalTrainer {
 		/** See {@link LocalContext}. */
 		readonly random?: LocalContext["random"];
 	}) {
-		const { spec, plan, data } = input;
+		const { spec, plan } = input;
+		const data = inUnitOf(spec, input.data);
 		this.#spec = spec;
 		this.#plan = plan;
 		this.#data = data;
@@ -123,7 +124,9 @@ export class LocalTrainer {
 			const { grid, sigma } = localStepNoise(plan, spec.privacy.clippingNorm, spec.training.localBatch);
 			this.#localNoise = { grid, sampler: this.#sampler(sigma) };
 		}
-		this.#slots = input.slots ?? slotsOf(plan, data, input.participationKey);
+		const slots = input.slots ?? slotsOf(plan, data, input.participationKey);
+		// All rows of a person have the same slot.
+		this.#slots = slots && (data.train.personStarts?.subarray(0, -1).map((start) => slots[start]!) ?? slots);
 		// Build the tables ahead of the first round.
 		for (const { parameterSigma, metricSigma } of plan.noise) {
 			if (parameterSigma > 0) this.#sampler(parameterSigma);

@@ -3,7 +3,6 @@
  * data collected, instead of the records.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import type { StepSampling } from "../../../data/batches/streamedPass.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { maxSampleSize } from "../plan/recordReach.ts";
@@ -129,26 +128,4 @@ export function shuffleRows(
 		`One batch of this job does not fit in data.streaming.batchMemoryMiB (${memoryMiB}). Raise it, or use a smaller localBatch.`,
 		{ memoryMiB },
 	);
-}
-
-/** Concatenates batches, and returns the rows of each in the result. */
-export function oneAfterAnother(batches: readonly Rows[]): {
-	readonly records: Rows;
-	rowsOf(step: number): Uint32Array;
-} {
-	const starts = [0];
-	for (const { rows } of batches) starts.push(starts.at(-1)! + rows);
-	const rows = starts.at(-1)!;
-	const features = new Float32Array(batches.reduce((length, batch) => length + batch.features.length, 0));
-	const labels = new Float32Array(rows);
-	let at = 0;
-	for (const [i, batch] of batches.entries()) {
-		features.set(batch.features, at);
-		labels.set(batch.labels, starts[i]!);
-		at += batch.features.length;
-	}
-	return {
-		records: { features, labels, rows },
-		rowsOf: (step) => Uint32Array.from({ length: batches[step]!.rows }, (_, i) => starts[step]! + i),
-	};
 }

@@ -1,8 +1,9 @@
 /** Computes a participant's update for each privacy mechanism, before encoding and distributed noise. */
 import { AlthingError } from "../../../../crypto/error.ts";
-import { sampleRecords } from "../../../data/batches/poissonSampling.ts";
-import { gather } from "../../../data/dataset.ts";
+import { batchOfExamples, sampleExamples } from "../../../data/batches/exampleBatches.ts";
+import { personCount } from "../../../data/persons/drawRows.ts";
 import { rowsOfRound } from "../../../data/split/participation.ts";
+import type { Batch } from "../../../learning/batch.ts";
 import { type Clipping, equalLayerNorms } from "../../../learning/clipping.ts";
 import { trainLocallyInPrivate } from "../../../learning/localTraining.ts";
 import type { Model } from "../../../learning/model.ts";
@@ -10,7 +11,7 @@ import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
 import { addGaussianOnGrid } from "../../../privacy/mechanisms/gaussian.ts";
 import type { GaussianSampler } from "../../../privacy/samplers/tableGaussian.ts";
 import { mapped, normOf, scaled, type Values, valuesOf, whole, withLast } from "../../../privacy/values.ts";
-import { type PrivacyChoice, recordRate, type SharedNoise } from "../job/privacyChoice.ts";
+import { type PrivacyChoice, personBounds, recordRate, type SharedNoise } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
 import { boundedWeightOf } from "../plan/boundedWeight.ts";
 import { fitsPublicBatch, maxSampleSize } from "../plan/recordReach.ts";
@@ -22,7 +23,6 @@ import type { RoundCompression } from "../release/roundCompression.ts";
 import { clientMomentumOf, weighsAlike } from "../robustness/robustnessChoice.ts";
 import type { LocalState } from "./localState.ts";
 import { type LocalContext, plainSteps, runLocalSteps } from "./localSteps.ts";
-import { oneAfterAnother } from "./streamedRound.ts";
 
 /** Weights are record counts capped at this value, so that no participant dominates without bound. */
 const WEIGHT_CAP = 100_000;
@@ -36,8 +36,9 @@ export interface RoundContext extends LocalContext {
 	readonly own: LocalState;
 }
 
-function trainingRows({ train, streamed }: LocalContext): number {
-	return streamed?.trainingRows ?? train.rows;
+/** Returns the number of training records or, with `unit: person`, persons. */
+function trainingExamples({ train, streamed }: LocalContext): number {
+	return streamed?.trainingRows ?? personCount(train);
 }
 
 /** A participant's update, clipped and multiplied by its weight. */
@@ -59,7 +60,7 @@ export interface LocalNoise {
 
 /**
  * Returns the clipped gradient sum of the round's batch. The batch is a secret Poisson sample or, with
- * `slots`, the records whose turn it is in the cycle. With adaptive clipping the sum is in units of the norm
+ * `slots`, the examples whose turn it is in the cycle. With adaptive clipping the sum is in units of the norm
  * and is followed by the count of unclipped gradients, to which each example adds or subtracts half a unit.
  */
 export async function recordUpdate(
@@ -69,10 +70,10 @@ export async function recordUpdate(
 	round: number,
 	slots: Uint32Array | undefined,
 ): Promise<Values> {
-	const { spec, plan, train, trainer, compression, streamed } = site;
-	requireRoom(fitsPublicBatch(spec, trainingRows(site)));
+	const { spec, plan, trainer, compression, streamed } = site;
+	requireRoom(fitsPublicBatch(spec, trainingExamples(site)));
 	const norm = state.clippingNorm ?? privacy.clippingNorm;
-	const batch = streamed?.batches[0] ?? gather(train, batchOf(site, privacy, round, slots));
+	const batch = streamed?.batches[0] ?? batchOf(site, chosenIn(site, privacy, round, slots));
 	const clipping = clippingOf(privacy.clipping, plan.model, norm);
 	const { sum, withinNorm, examples } = await trainer.clippedGradientSum(state.parameters, batch, clipping);
 	// A keyed hash spreads records as evenly as random sampling. The rounding error is bounded only up to this
@@ -96,14 +97,18 @@ function reduced(compression: RoundCompression | undefined, update: Values): Val
 	return compression === undefined ? update : valuesOf(compression.reduce(whole(update)));
 }
 
-function batchOf(
+function batchOf({ spec, train }: LocalContext, examples: Int32Array): Batch {
+	return batchOfExamples(train, examples, personBounds(spec.privacy)?.rowsPerPerson ?? 1);
+}
+
+function chosenIn(
 	{ plan, train }: LocalContext,
 	privacy: SharedNoise,
 	round: number,
 	slots: Uint32Array | undefined,
 ): Int32Array {
 	return slots === undefined
-		? sampleRecords(train, recordRate(privacy))
+		? sampleExamples(train, recordRate(privacy))
 		: rowsOfRound(slots, plan.correlation!.minimumSeparation, round);
 }
 
@@ -120,14 +125,14 @@ export async function clientUpdate(
 	const { plan, own } = site;
 	const norm = state.clippingNorm ?? privacy.clippingNorm;
 	const steps =
-		trainingRows(site) === 0
+		trainingExamples(site) === 0
 			? undefined
 			: await undefinedIfDiverged(() => runLocalSteps(site, round, state, own, plainSteps(site)));
 	const { sent, ...rest } = split(site, steps?.direction ?? zeros(plan.whole.length));
 	const factor = shrinkage(sent, norm);
 	const update = scaled(sent, factor);
 	// An organization without records must count as zero, because it is the neighboring input in the guarantee.
-	const within = trainingRows(site) === 0 ? 0 : factor === 1 ? 0.5 : -0.5;
+	const within = trainingExamples(site) === 0 ? 0 : factor === 1 ? 0.5 : -0.5;
 	return {
 		update: state.clippingNorm === undefined ? update : withCount(plan, update, norm, within),
 		weights: new Float64Array(plan.whole.weights),
@@ -164,17 +169,18 @@ export async function privateLocalUpdate(
 	{ grid, sampler }: LocalNoise,
 ): Promise<LocalUpdate> {
 	const { spec, plan, train, trainer, own, streamed } = site;
-	requireRoom(fitsPublicBatch(spec, trainingRows(site)));
-	const planned = streamed === undefined ? undefined : oneAfterAnother(streamed.batches);
+	requireRoom(fitsPublicBatch(spec, trainingExamples(site)));
 	const steps = await undefinedIfDiverged(() =>
 		runLocalSteps(site, round, state, own, (start, rule) =>
-			trainLocallyInPrivate(trainer, start, planned?.records ?? train, {
+			trainLocallyInPrivate(trainer, start, {
 				...rule,
 				steps: plan.localSteps,
 				clipping: clippingOf(privacy.clipping, plan.model, privacy.clippingNorm),
 				expectedBatchSize: spec.training.localBatch,
-				sampleRows: (step) =>
-					planned?.rowsOf(step) ?? Uint32Array.from(sampleRecords(train, privacy.samplingRate)),
+				sample: (step) =>
+					streamed === undefined
+						? batchOf(site, sampleExamples(train, privacy.samplingRate))
+						: streamed.batches[step]!,
 				addNoise: (sum) =>
 					addGaussianOnGrid(sum, grid, { name: "local step", sensitivity: grid.sensitivity, sampler }),
 			}),
@@ -200,7 +206,7 @@ export async function unprotectedUpdate(
 	state: GlobalState,
 ): Promise<LocalUpdate> {
 	const { spec, plan, unsent, own } = site;
-	const rows = trainingRows(site);
+	const rows = trainingExamples(site);
 	const { whole: layout, compression } = plan;
 	const weights = new Float64Array(layout.weights);
 	if (rows === 0) {

@@ -6,8 +6,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ContributionFacts, RoundCharge } from "../../../jobs/charges.ts";
 import type { Participation } from "../../../jobs/participation.ts";
-import { roundEvent } from "../../../privacy/accounting/calibration.ts";
-import { composed, gaussian, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
+import { composed, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
 import { eventKey } from "../../../privacy/budget/spending.ts";
 import { slackDelta } from "../../../privacy/noiseShares.ts";
 import { DELTA_RESERVE, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
@@ -19,7 +18,8 @@ import { levelOf } from "../job/noiseSchedule.ts";
 import { recordRate } from "../job/privacyChoice.ts";
 import { usesAllRecords } from "../job/statisticsChoice.ts";
 import { validatesInputs } from "../robustness/robustnessChoice.ts";
-import { REPORTED_INTEGERS, type ReportPlan } from "./lossReports.ts";
+import { REPORTED_INTEGERS, type ReportPlan, reportEvent } from "./lossReports.ts";
+import { releaseEvent, sitesOf } from "./noise/severalSites.ts";
 import { PROOF_TAIL } from "./noise/sharedNoiseBound.ts";
 import { evaluatesCurve } from "./plan.ts";
 import { SAMPLE_TAIL } from "./recordReach.ts";
@@ -42,6 +42,8 @@ export function trainingCharges(
 	const { parameterSigma, metricSigma } = plan.noise[level]!;
 	const slack = { samplerDistance: facts.samplerDistance, epsilon: slackEpsilon(privacy.epsilon) };
 	const roundingTail = plan.compression === undefined ? 0 : ROUNDING_TAIL;
+	// The sensitivity must hold at each of a person's participants, so their tails add up.
+	const sites = sitesOf(privacy);
 	const extraDelta =
 		privacy.mechanism === "distributed_gaussian"
 			? slackDelta({
@@ -50,16 +52,16 @@ export function trainingCharges(
 					length: plan.length,
 					maximumContributors: who.participants,
 				}) +
-				SAMPLE_TAIL +
-				roundingTail +
-				(validatesInputs(spec) ? PROOF_TAIL : 0)
+				sites * SAMPLE_TAIL +
+				sites * roundingTail +
+				(validatesInputs(spec) ? sites * PROOF_TAIL : 0)
 			: slackDelta({
 					...slack,
 					sigmaLocal: metricSigma,
-					length: (plan.length + (plan.publicValues ?? 0)) * plan.localSteps,
+					length: (plan.length + (plan.publicValues ?? 0)) * plan.localSteps * sites,
 					maximumContributors: 1,
 				}) +
-				SAMPLE_TAIL * plan.localSteps;
+				SAMPLE_TAIL * plan.localSteps * sites;
 	const train = {
 		partition: "train" as const,
 		event: trainingEvent(spec, plan, facts),
@@ -67,7 +69,7 @@ export function trainingCharges(
 		// A cycle's participations are charged in one round but also affect later ones.
 		...(isShownBeforeVote(spec, plan) || plan.correlation !== undefined ? { standing: true } : {}),
 	};
-	const evaluation = evaluates(spec, plan, round) ? evaluationEvent(plan, level) : undefined;
+	const evaluation = evaluates(spec, plan, round) ? evaluationEvent(spec, plan, level) : undefined;
 	// An organization has records in both partitions, so client-level releases are charged to both.
 	if (isClientLevel(spec)) {
 		const event = evaluation === undefined ? train.event : composed(train.event, evaluation);
@@ -94,7 +96,7 @@ export function requireNegligibleSlack(
 ): void {
 	if (privacy.mechanism === "none") return;
 	const values = training.rounds * Math.max(1, plan.localSteps) * plan.length;
-	const samplers = privacy.mechanism === "distributed_gaussian" ? who.participants : 1;
+	const samplers = privacy.mechanism === "distributed_gaussian" ? who.participants : sitesOf(privacy);
 	const slack = (1 + Math.exp(privacy.epsilon)) * values * samplers * MAX_SAMPLER_DISTANCE;
 	if (slack <= DELTA_RESERVE * privacy.delta) return;
 	throw new AlthingError(
@@ -124,10 +126,10 @@ export function reportCharges(
 	const extraDelta = slackDelta({
 		...slack,
 		sigmaLocal: report.sigma,
-		length: REPORTED_INTEGERS,
+		length: REPORTED_INTEGERS * sitesOf(report),
 		maximumContributors: 1,
 	});
-	return [{ partition: "heldOut", event: gaussian(report.noiseMultiplier), extraDelta, standing: true }];
+	return [{ partition: "heldOut", event: reportEvent(report), extraDelta, standing: true }];
 }
 
 /**
@@ -145,10 +147,11 @@ export function totalCharges(spec: ResolvedJobSpec, plan: TrainingPlan): Omit<Ro
 		const level = levelOf(round, rounds, plan.noise.length);
 		const newCycles = separation !== undefined && round % separation === 0 ? 1 : 0;
 		training.add(`${level}/${newCycles}`, () => trainingEvent(spec, plan, { level, newCycles }));
-		if (evaluates(spec, plan, round)) evaluation.add(`${level}`, () => evaluationEvent(plan, level));
+		if (evaluates(spec, plan, round)) evaluation.add(`${level}`, () => evaluationEvent(spec, plan, level));
 	}
 	const { final } = plan;
-	if (final !== undefined) evaluation.add("final", () => gaussian(final.noiseMultiplier));
+	if (final !== undefined)
+		evaluation.add("final", () => releaseEvent(spec.privacy, 1, final.noiseMultiplier));
 	if (isClientLevel(spec) || usesAllRecords(spec)) {
 		const event = composed(...training.events(), ...evaluation.events());
 		return [
@@ -156,8 +159,7 @@ export function totalCharges(spec: ResolvedJobSpec, plan: TrainingPlan): Omit<Ro
 			{ partition: "heldOut", event },
 		];
 	}
-	const reports =
-		plan.report === undefined ? [] : [selfComposed(gaussian(plan.report.noiseMultiplier), rounds)];
+	const reports = plan.report === undefined ? [] : [selfComposed(reportEvent(plan.report), rounds)];
 	return [
 		{ partition: "train", event: composed(...training.events()) },
 		{ partition: "heldOut", event: composed(...evaluation.events(), ...reports) },
@@ -179,7 +181,7 @@ class EventCounts {
 	}
 }
 
-/** Returns the privacy event of a round's update, for one training record or for the organization. */
+/** Returns the privacy event of a round's update, for one training record or person, or for the organization. */
 export function trainingEvent(
 	spec: ResolvedJobSpec,
 	plan: TrainingPlan,
@@ -188,9 +190,10 @@ export function trainingEvent(
 	const { privacy } = spec;
 	if (privacy.mechanism === "none") return composed();
 	const { noiseMultiplier } = plan.noise[level]!;
-	if (isClientLevel(spec)) return gaussian(noiseMultiplier);
-	if (plan.correlation !== undefined) return selfComposed(gaussian(noiseMultiplier), newCycles);
-	const step = roundEvent(recordRate(privacy), noiseMultiplier);
+	const unsampled = () => releaseEvent(privacy, 1, noiseMultiplier);
+	if (isClientLevel(spec)) return unsampled();
+	if (plan.correlation !== undefined) return selfComposed(unsampled(), newCycles);
+	const step = releaseEvent(privacy, recordRate(privacy), noiseMultiplier);
 	return plan.localSteps > 0 ? selfComposed(step, plan.localSteps) : step;
 }
 
@@ -209,9 +212,9 @@ export function levelCharged(
 	return level < 0 ? undefined : level;
 }
 
-/** Returns the privacy event of a round's evaluation, for one test record or for the organization. */
-function evaluationEvent(plan: TrainingPlan, level: number): PrivacyEvent {
-	return gaussian(plan.noise[level]!.evaluationMultiplier);
+/** Returns the privacy event of a round's evaluation, for one test record or person, or for the organization. */
+function evaluationEvent({ privacy }: ResolvedJobSpec, plan: TrainingPlan, level: number): PrivacyEvent {
+	return releaseEvent(privacy, 1, plan.noise[level]!.evaluationMultiplier);
 }
 
 /** Whether a round releases an evaluation. In gossip, evaluations stay at each node. */

@@ -2,11 +2,11 @@
 
 import type { FootprintFacts } from "../../../jobs/jobPlan.ts";
 import { sumBytes } from "../../../jobs/sumRounds.ts";
-import { chunkSizes } from "../../../learning/engine/chunkSizes.ts";
-import { exampleValues } from "../../../learning/gradientCost.ts";
+import { chunkBytes } from "../../../learning/engine/chunkSizes.ts";
 import { participationReach } from "../../../privacy/correlatedNoise/strategy.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { keepsLocalState } from "../job/personalizationChoice.ts";
+import { personBounds } from "../job/privacyChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import { clientMomentumOf, validatesInputs } from "../robustness/robustnessChoice.ts";
 import type { CompressionPlan } from "./compressionPlan.ts";
@@ -60,8 +60,11 @@ export function trainingFootprint(
 		trainingBytes(spec, plan),
 		sumBytes({ length, modulusBits: encoding.modulusBits }, participants, keepsInputs),
 	);
+	// Here `rows` counts persons. Others see a refusal, so the estimate must not depend on how many rows they have.
+	// An attached trainer holds its rows itself.
+	const rowsEach = (spec.model.kind !== "trainer" && personBounds(spec.privacy)?.rowsPerPerson) || 1;
 	return (
-		rows * (model.inputs + 1) * FLOAT32 +
+		rows * rowsEach * (model.inputs + 1) * FLOAT32 +
 		largestStep +
 		own +
 		momenta +
@@ -69,7 +72,7 @@ export function trainingFootprint(
 		(onShares?.vectorBytes ?? 0) +
 		past * length * FLOAT64 +
 		(compression === undefined ? 0 : compressionBytes(compression)) +
-		chunkSizes(model).at(-1)! * exampleValues(model) * FLOAT32
+		chunkBytes(model, rowsEach)
 	);
 }
 

@@ -9,16 +9,18 @@
 import type { Dataset } from "../../../data/dataset.ts";
 import { reportsLosses, type SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
 import type { Trainer } from "../../../learning/trainer.ts";
-import { calibrateNoiseMultiplier } from "../../../privacy/accounting/calibration.ts";
+import type { PrivacyEvent } from "../../../privacy/accounting/events.ts";
 import { sigmaFor } from "../../../privacy/integerNoise.ts";
 import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
 import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
-import { accountedDelta } from "../../../privacy/slack.ts";
 import { NO_IDEA } from "../selection/history.ts";
+import { calibrateEvaluations, releaseEvent, type SitesChoice, sitesOf } from "./noise/severalSites.ts";
 
 interface ReportingJob {
 	readonly selection?: SelectionChoice | undefined;
-	readonly privacy: { readonly mechanism: "none" } | { readonly epsilon: number; readonly delta: number };
+	readonly privacy:
+		| { readonly mechanism: "none" }
+		| ({ readonly epsilon: number; readonly delta: number } & SitesChoice);
 	readonly training: { readonly rounds: number };
 }
 
@@ -27,6 +29,8 @@ export interface ReportPlan {
 	readonly noiseMultiplier: number;
 	/** Standard deviation of the noise on either integer. */
 	readonly sigma: number;
+	/** The number of participants whose reports one person can affect, if it is above 1. */
+	readonly sitesPerPerson?: number;
 }
 
 /** The factor on the noise of evaluations and reports when they share a budget. */
@@ -41,18 +45,22 @@ export const REPORTED_INTEGERS = 2;
 /** Bytes of a report. */
 export const REPORT_BYTES = 1;
 const LARGEST = NO_IDEA - 1;
+/** Reports are noised as under this mechanism, whatever that of the job. */
+const NOISED_ALONE = { mechanism: "site_gaussian" };
 
 /** Plans at most one report per participant and round; undefined if the job has no reports. */
 export function planReports({ selection, privacy, training }: ReportingJob): ReportPlan | undefined {
 	if (!reportsLosses(selection) || !("epsilon" in privacy)) return undefined;
-	const alone = calibrateNoiseMultiplier({
-		epsilon: privacy.epsilon,
-		delta: accountedDelta(privacy.delta),
-		samplingProbability: 1,
-		steps: training.rounds,
-	});
+	const alone = calibrateEvaluations({ ...privacy, ...NOISED_ALONE }, training.rounds);
 	const noiseMultiplier = alone * SHARED_EVALUATION;
-	return { noiseMultiplier, sigma: sigmaFor({ noiseMultiplier, sensitivity: SENSITIVITY }) };
+	const sigma = sigmaFor({ noiseMultiplier, sensitivity: SENSITIVITY });
+	const sitesPerPerson = sitesOf(privacy);
+	return { noiseMultiplier, sigma, ...(sitesPerPerson > 1 && { sitesPerPerson }) };
+}
+
+/** Returns the privacy event of one round's reports. */
+export function reportEvent(plan: ReportPlan): PrivacyEvent {
+	return releaseEvent({ ...plan, ...NOISED_ALONE }, 1, plan.noiseMultiplier);
 }
 
 /** Returns a participant's report for the model that a round starts from. */

@@ -39,9 +39,10 @@ export const SAMPLE_TAIL = 1e-13;
 /**
  * Whether a participant's expected sample is within the job's public batch size, as {@link reachOfRecord}
  * requires.
+ * @param examples its training records or, with `unit: person`, persons
  */
-export function fitsPublicBatch({ privacy, training }: JobSpec, trainingRows: number): boolean {
+export function fitsPublicBatch({ privacy, training }: JobSpec, examples: number): boolean {
 	if (privacy.mechanism === "none" || privacy.unit === "client") return true;
 	const batch = privacy.mechanism === "site_gaussian" ? training.localBatch : (training.expectedBatch ?? 0);
-	return trainingRows * recordRate(privacy) <= batch;
+	return examples * recordRate(privacy) <= batch;
 }

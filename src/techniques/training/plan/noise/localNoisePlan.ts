@@ -2,18 +2,17 @@
 
 import { AlthingError } from "../../../../../crypto/error.ts";
 import type { Participation } from "../../../../jobs/participation.ts";
-import { calibrateNoiseMultiplier } from "../../../../privacy/accounting/calibration.ts";
 import { type EncodingPlan, planEncoding } from "../../../../privacy/fixedPoint.ts";
 import { sigmaFor } from "../../../../privacy/integerNoise.ts";
 import { largestNoiseMultiplier } from "../../../../privacy/noiseShares.ts";
 import { MAX_SIGMA } from "../../../../privacy/samplers/tableGaussian.ts";
-import { accountedDelta } from "../../../../privacy/slack.ts";
-import { divideEvaluationBudget } from "../../evaluation/evaluationBudget.ts";
+import { divideEvaluationBudget, releasesEvaluations } from "../../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import type { PrivacyChoice } from "../../job/privacyChoice.ts";
 import { reachOfRecord } from "../recordReach.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
 import { METRICS, type PlanOutline, plannedEvaluations } from "../trainingPlan.ts";
+import { calibrateEvaluations, calibrateSteps } from "./severalSites.ts";
 import { FINE_GRID, withLocalEncoding } from "./unprotectedPlan.ts";
 
 /** More steps would make a round impractically long. */
@@ -37,8 +36,7 @@ export function planLocalNoise(
 	who: Participation,
 ): TrainingPlan {
 	const { training, aggregation } = spec;
-	const delta = accountedDelta(privacy.delta);
-	const { epsilon, samplingRate } = privacy;
+	const { samplingRate } = privacy;
 	const localSteps = privateLocalSteps(training.localEpochs, samplingRate);
 	if (localSteps > MAX_LOCAL_STEPS) {
 		throw new AlthingError(
@@ -47,19 +45,11 @@ export function planLocalNoise(
 			{ localSteps },
 		);
 	}
-	const noiseMultiplier = calibrateNoiseMultiplier({
-		epsilon,
-		delta,
+	const noiseMultiplier = calibrateSteps(privacy, releasesEvaluations(training), {
 		samplingProbability: samplingRate,
 		steps: training.rounds * localSteps,
 	});
-	// The test set is disjoint from the training set, so its budget composes in parallel.
-	const evenMultiplier = calibrateNoiseMultiplier({
-		epsilon,
-		delta,
-		samplingProbability: 1,
-		steps: outline.evaluations,
-	});
+	const evenMultiplier = calibrateEvaluations(privacy, outline.evaluations);
 	const evenly = new Array<number>(outline.evaluations).fill(evenMultiplier);
 	const budget = divideEvaluationBudget(training.finalEvaluationShare, evenly);
 	const evaluationMultiplier = evenMultiplier * budget.curveFactor;

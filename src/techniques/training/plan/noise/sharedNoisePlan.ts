@@ -1,22 +1,22 @@
 /**
  * The plan for `distributed_gaussian`, where participants add noise shares under secure aggregation. It
- * covers record-level, client-level and correlated noise.
+ * covers record-level, person-level, client-level and correlated noise.
  */
 
 import { AlthingError } from "../../../../../crypto/error.ts";
 import { knownShares, type Participation } from "../../../../jobs/participation.ts";
-import {
-	calibrate,
-	calibrateNoiseMultiplier,
-	roundEvent,
-} from "../../../../privacy/accounting/calibration.ts";
+import { calibrateNoiseMultiplier } from "../../../../privacy/accounting/calibration.ts";
 import { composed, selfComposed } from "../../../../privacy/accounting/events.ts";
 import { cycleOf, participationReach } from "../../../../privacy/correlatedNoise/strategy.ts";
 import { type EncodingPlan, type EncodingRequest, planEncoding } from "../../../../privacy/fixedPoint.ts";
 import { largestNoiseMultiplier, planNoiseShares } from "../../../../privacy/noiseShares.ts";
 import { accountedDelta, DELTA_RESERVE } from "../../../../privacy/slack.ts";
 import { ROUNDING_TAIL } from "../../../../privacy/stochasticRounding.ts";
-import { divideEvaluationBudget, type EvaluationBudget } from "../../evaluation/evaluationBudget.ts";
+import {
+	divideEvaluationBudget,
+	type EvaluationBudget,
+	releasesEvaluations,
+} from "../../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import { levelOf, type ScheduledLevel, scheduledLevels } from "../../job/noiseSchedule.ts";
 import type { SharedNoise } from "../../job/privacyChoice.ts";
@@ -26,6 +26,13 @@ import { SHARED_EVALUATION } from "../lossReports.ts";
 import { reachOfRecord, SAMPLE_TAIL } from "../recordReach.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
 import { laidOut, type PlanOutline, plannedEvaluations, type RoundNoise } from "../trainingPlan.ts";
+import {
+	calibrateEvaluations,
+	calibrateSteps,
+	calibrateTraining,
+	releaseEvent,
+	sitesOf,
+} from "./severalSites.ts";
 
 /**
  * With `unit: client`, the evaluation's noise multiplier over the update's. Both spend the same
@@ -54,7 +61,7 @@ export function planSharedNoise(
 	const multipliers = levels.map(({ noiseMultiplier }) => noiseMultiplier);
 	const batch = privacy.unit === "client" ? who.participants : (training.expectedBatch ?? 1);
 	const withinUnit = privacy.clipping === "adaptive" ? unitOfCount(Math.min(...multipliers), batch) : 0;
-	if (outline.compression !== undefined) requireRoomInDelta(privacy.delta, training.rounds);
+	if (outline.compression !== undefined) requireRoomInDelta(privacy, training.rounds);
 	const reach = reachOf(privacy, outline, batch, withinUnit);
 	const counts = {
 		minimumSurvivors: who.minimumSurvivors,
@@ -135,8 +142,12 @@ function evaluationBudget(
 }
 
 /** The tails of stochastic rounding and of sample sizes must fit the reserved part of delta. */
-function requireRoomInDelta(delta: number, rounds: number): void {
-	const most = Math.floor((DELTA_RESERVE * delta) / (SAMPLE_TAIL + ROUNDING_TAIL));
+function requireRoomInDelta(privacy: SharedNoise, rounds: number): void {
+	const { delta } = privacy;
+	const sites = sitesOf(privacy);
+	// With several sites, a round's update and its evaluation are charged to the same budget.
+	const charges = sites === 1 ? 1 : 2 * sites;
+	const most = Math.floor((DELTA_RESERVE * delta) / (charges * (SAMPLE_TAIL + ROUNDING_TAIL)));
 	if (rounds <= most) return;
 	throw new AlthingError(
 		"job.invalid",
@@ -187,56 +198,49 @@ function scheduledNoise(
 	privacy: SharedNoise,
 	schedule: readonly ScheduledLevel[],
 	outline: PlanOutline,
-	{ rounds, evaluateEveryRounds }: ResolvedJobSpec["training"],
+	training: ResolvedJobSpec["training"],
 ): Level[] {
 	return privacy.unit === "client"
-		? clientLevels(privacy, schedule, evaluateEveryRounds)
-		: recordLevels(privacy, schedule, outline, rounds);
+		? clientLevels(privacy, schedule, training.evaluateEveryRounds)
+		: recordLevels(privacy, schedule, outline, training);
 }
 
 /** With adaptive noise, evaluations use the test set and a constant multiplier. */
 function allocatedLevels(
-	{ epsilon, delta }: SharedNoise,
+	privacy: SharedNoise,
 	multipliers: readonly number[],
 	{ evaluations }: PlanOutline,
 ): Level[] {
-	const evaluationMultiplier = calibrateNoiseMultiplier({
-		epsilon,
-		delta: accountedDelta(delta),
-		samplingProbability: 1,
-		steps: evaluations,
-	});
+	const evaluationMultiplier = calibrateEvaluations(privacy, evaluations);
 	return multipliers.map((noiseMultiplier) => ({ noiseMultiplier, evaluationMultiplier }));
 }
 
 /**
- * With `unit: record`, the training and test sets are disjoint, so each has the whole epsilon. With
- * correlated noise, the update's multiplier is for one participation of a record.
+ * The training and test sets are disjoint, so each has the whole epsilon, unless a person is at several participants.
+ * With correlated noise, the update's multiplier is for one participation of a record.
  */
 function recordLevels(
 	privacy: SharedNoise,
 	schedule: readonly ScheduledLevel[],
 	{ correlation, evaluations, report }: PlanOutline,
-	rounds: number,
+	training: ResolvedJobSpec["training"],
 ): Level[] {
-	const target = { epsilon: privacy.epsilon, delta: accountedDelta(privacy.delta) };
-	const alone = calibrateNoiseMultiplier({ ...target, samplingProbability: 1, steps: evaluations });
+	const evaluates = releasesEvaluations(training);
+	const alone = calibrateEvaluations(privacy, evaluations);
 	const evaluationMultiplier = report === undefined ? alone : alone * SHARED_EVALUATION;
 	if (correlation !== undefined) {
-		const steps = cycleOf(correlation, rounds - 1) + 1;
-		const noiseMultiplier = calibrateNoiseMultiplier({ ...target, samplingProbability: 1, steps });
+		const steps = cycleOf(correlation, training.rounds - 1) + 1;
+		const noiseMultiplier = calibrateSteps(privacy, evaluates, { samplingProbability: 1, steps });
 		return [{ noiseMultiplier, evaluationMultiplier }];
 	}
 	const q = privacy.samplingRate ?? 1;
-	const first = calibrate({
-		...target,
-		eventOf: (noiseMultiplier) =>
-			composed(
-				...schedule.map((level) =>
-					selfComposed(roundEvent(q, noiseMultiplier * level.weight), level.rounds.length),
-				),
+	const first = calibrateTraining(privacy, evaluates, (noiseMultiplier) =>
+		composed(
+			...schedule.map((level) =>
+				selfComposed(releaseEvent(privacy, q, noiseMultiplier * level.weight), level.rounds.length),
 			),
-	});
+		),
+	);
 	return schedule.map(({ weight }) => ({ noiseMultiplier: first * weight, evaluationMultiplier }));
 }
 
@@ -269,7 +273,7 @@ function clientLevels(
 }
 
 /**
- * Returns the sensitivity to one record or organization, and the bound on an encoded vector's coordinates.
+ * Returns the sensitivity to one record, person or organization, and the bound on an encoded vector's coordinates.
  */
 function reachOf(
 	privacy: SharedNoise,

@@ -1,0 +1,30 @@
+/** DP-SGD batches from a dataset in memory. An example is a person if the dataset is grouped by person, or else a row. */
+import { currentRecorder } from "../../privacy/mechanisms/recording.ts";
+import { type Dataset, gather } from "../dataset.ts";
+import { drawRows, personCount } from "../persons/drawRows.ts";
+import { poissonSample, sampleRecords } from "./poissonSampling.ts";
+
+/** Returns the ascending indices of a Poisson sample of the examples. */
+export function sampleExamples(dataset: Dataset, samplingProbability: number): Int32Array {
+	const { personStarts } = dataset;
+	if (personStarts === undefined) return sampleRecords(dataset, samplingProbability);
+	// The replay audit keys a person's coin by their first row.
+	const firstRows = () => gather(dataset, Int32Array.from(personStarts.subarray(0, -1)));
+	return (
+		currentRecorder()?.sample(firstRows(), samplingProbability) ??
+		poissonSample(personCount(dataset), samplingProbability)
+	);
+}
+
+/** Returns the rows of the given examples. A person has at most `rowsPerPerson` of them, drawn anew on every call. */
+export function batchOfExamples(dataset: Dataset, examples: Int32Array, rowsPerPerson: number): Dataset {
+	const { personStarts } = dataset;
+	if (personStarts === undefined) return gather(dataset, examples);
+	const rows: number[] = [];
+	const starts = new Uint32Array(examples.length + 1);
+	for (const [i, person] of examples.entries()) {
+		rows.push(...drawRows(personStarts, person, rowsPerPerson));
+		starts[i + 1] = rows.length;
+	}
+	return { ...gather(dataset, Int32Array.from(rows)), personStarts: starts };
+}

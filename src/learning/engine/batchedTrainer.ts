@@ -1,0 +1,222 @@
+/**
+ * The trainer for batches of any number of rows. Batches are padded to a few fixed sizes, so that few graphs are
+ * compiled, and long ones run in chunks of bounded memory whose sums are added in double precision.
+ */
+import { AlthingError } from "../../../crypto/error.ts";
+import { personCount } from "../../data/persons/drawRows.ts";
+import { discard } from "../../privacy/values.ts";
+import { type Batch, requireBatch } from "../batch.ts";
+import { type Clipping, clippingTargets, countWithin } from "../clipping.ts";
+import { drawDropoutMasks } from "../dropout.ts";
+import { allFinite } from "../finite.ts";
+import { exampleLoss, exampleScore, predictionsFromLogits } from "../loss.ts";
+import { type Model, outputUnits, parameterCount, requireParameterCount } from "../model.ts";
+import { addTo } from "../vectors/passes.ts";
+import { chunkSizes } from "./chunkSizes.ts";
+import type { ClippedGradientSum, EngineTrainer, Evaluation, GradientSum, TakeScore } from "./contract.ts";
+import type { Backend, ProgramKind, ProgramOutputs } from "./operations.ts";
+import { clippedPersonSum } from "./personSums.ts";
+
+const NO_NORMS = new Float32Array(0);
+
+export class BatchedTrainer implements EngineTrainer {
+	readonly parameterCount: number;
+	readonly backend: string;
+	readonly #model: Model;
+	readonly #backend: Backend;
+	/** Batch sizes that graphs are compiled for; the last one is the chunk size. */
+	readonly #sizes: readonly number[];
+
+	constructor(model: Model, backend: Backend) {
+		this.#model = model;
+		this.#backend = backend;
+		this.#sizes = chunkSizes(model);
+		this.backend = backend.name;
+		this.parameterCount = parameterCount(model);
+	}
+
+	async clippedGradientSum(
+		parameters: Float32Array,
+		batch: Batch,
+		clipping: Clipping,
+	): Promise<ClippedGradientSum> {
+		const norms = clippingTargets(this.#model, clipping);
+		this.#check(parameters, batch);
+		const ofRows = (rows: Batch) => this.#clippedRows(clipping.mode, parameters, rows, norms);
+		const { personStarts } = batch;
+		if (personStarts === undefined) return await ofRows(batch);
+		const unclipped = (rows: Batch) => this.#gradient("gradient", parameters, rows, NO_NORMS);
+		const step = { model: this.#model, backend: this.#backend, parameters, mode: clipping.mode, norms };
+		return await clippedPersonSum({ ...step, ofRows, unclipped }, { ...batch, personStarts });
+	}
+
+	async #clippedRows(
+		mode: Clipping["mode"],
+		parameters: Float32Array,
+		batch: Batch,
+		norms: Float32Array,
+	): Promise<ClippedGradientSum> {
+		let withinNorm = 0;
+		const result = await this.#gradient(mode, parameters, batch, norms, ({ squaredNorms }, { rows }) => {
+			withinNorm += countWithin(norms, squaredNorms, rows);
+		});
+		return { ...result, withinNorm };
+	}
+
+	async gradientSum(parameters: Float32Array, batch: Batch): Promise<GradientSum> {
+		this.#check(parameters, batch);
+		const result = await this.#gradient("gradient", parameters, batch, NO_NORMS);
+		if (!allFinite(result.sum)) {
+			throw new AlthingError(
+				"learning.not_finite",
+				"The gradient is not finite: lower the learning rate, or look for non-finite values in the data.",
+			);
+		}
+		return result;
+	}
+
+	async evaluate(parameters: Float32Array, batch: Batch, lossBound: number): Promise<Evaluation> {
+		const { personStarts } = batch;
+		let [lossSum, correct, row, person] = [0, 0, 0, 0];
+		await this.scoreRows(parameters, batch, lossBound, (loss, score) => {
+			if (row++ === personStarts?.[person + 1]) person += 1;
+			const rows = personStarts === undefined ? 1 : personStarts[person + 1]! - personStarts[person]!;
+			lossSum += loss / rows;
+			correct += score / rows;
+		});
+		return { lossSum, correct, examples: personCount(batch) };
+	}
+
+	async scoreRows(parameters: Float32Array, batch: Batch, lossBound: number, take: TakeScore): Promise<void> {
+		requirePositive("loss bound", lossBound);
+		this.#check(parameters, batch);
+		const { task } = this.#model;
+		await this.#inChunks("logits", parameters, batch, NO_NORMS, (_, chunk) => {
+			chunk.forEachRow((logits, label) => {
+				const loss = exampleLoss(task, logits, label);
+				take(Number.isNaN(loss) ? lossBound : Math.min(loss, lossBound), exampleScore(task, logits, label));
+			});
+		});
+	}
+
+	async predict(parameters: Float32Array, features: Float32Array): Promise<Float32Array> {
+		const rows = features.length / this.#model.inputs;
+		const batch = { features, labels: new Float32Array(Math.ceil(rows)), rows };
+		this.#check(parameters, batch);
+		const width = outputUnits(this.#model);
+		const logits = new Float32Array(rows * width);
+		await this.#inChunks("logits", parameters, batch, NO_NORMS, (outputs, chunk) => {
+			logits.set(outputs.logits.subarray(0, chunk.rows * width), chunk.start * width);
+		});
+		return predictionsFromLogits(this.#model, logits);
+	}
+
+	async dispose(): Promise<void> {
+		await this.#backend.dispose();
+	}
+
+	async #gradient(
+		kind: ProgramKind,
+		parameters: Float32Array,
+		batch: Batch,
+		clippingNorms: Float32Array,
+		see: (outputs: ProgramOutputs, chunk: Chunk) => void = () => {},
+	): Promise<GradientSum> {
+		const sum = new Float64Array(this.parameterCount);
+		let lossSum = 0;
+		await this.#inChunks(kind, parameters, batch, clippingNorms, (outputs, chunk) => {
+			see(outputs, chunk);
+			let offset = 0;
+			for (const gradient of outputs.gradients) {
+				if (chunk.start === 0) sum.set(gradient, offset);
+				else addTo(sum.subarray(offset, offset + gradient.length), gradient);
+				offset += gradient.length;
+			}
+			chunk.forEachRow((logits, label) => {
+				const loss = exampleLoss(this.#model.task, logits, label);
+				if (Number.isFinite(loss)) lossSum += loss;
+			});
+		});
+		return { sum, lossSum, examples: batch.rows };
+	}
+
+	async #inChunks(
+		kind: ProgramKind,
+		parameters: Float32Array,
+		batch: Batch,
+		clippingNorms: Float32Array,
+		take: (outputs: ProgramOutputs, chunk: Chunk) => void,
+	): Promise<void> {
+		const { inputs } = this.#model;
+		const width = outputUnits(this.#model);
+		const largest = this.#sizes.at(-1)!;
+		for (let start = 0; start < batch.rows; start += largest) {
+			const rows = Math.min(largest, batch.rows - start);
+			const size = this.#sizes.find((candidate) => candidate >= rows) ?? largest;
+			const features = padded(
+				batch.features.subarray(start * inputs, (start + rows) * inputs),
+				size * inputs,
+			);
+			const labels = padded(batch.labels.subarray(start, start + rows), size);
+			const weights = new Float32Array(size).fill(1, 0, rows);
+			const dropoutMasks = kind === "logits" ? [] : drawDropoutMasks(this.#model, size);
+			const outputs = await this.#backend.run(kind, {
+				size,
+				features,
+				labels,
+				weights,
+				clippingNorms,
+				dropoutMasks,
+				parameters,
+			});
+			const forEachRow: Chunk["forEachRow"] = (visit) => {
+				const logits = new Float32Array(width);
+				for (let row = 0; row < rows; row++) {
+					for (let i = 0; i < width; i++) logits[i] = outputs.logits[row * width + i]!;
+					visit(logits, labels[row]!);
+				}
+			};
+			take(outputs, { start, rows, forEachRow });
+			for (const used of [outputs.logits, ...outputs.gradients, ...dropoutMasks]) discard(used);
+			// Unpadded features belong to the caller.
+			if (rows < size) discard(features);
+		}
+	}
+
+	#check(parameters: Float32Array, batch: Batch): void {
+		if (parameters.length !== this.parameterCount) requireParameterCount(this.#model, parameters.length);
+		if (!allFinite(parameters)) {
+			throw new AlthingError(
+				"learning.not_finite",
+				"The model's parameters are not finite: training has diverged, or the model file is damaged.",
+			);
+		}
+		requireBatch(this.#model, batch);
+	}
+}
+
+interface Chunk {
+	readonly start: number;
+	readonly rows: number;
+	/** @param visit receives logits that the next row overwrites */
+	forEachRow(visit: (logits: Float32Array, label: number) => void): void;
+}
+
+function padded(values: Float32Array, length: number): Float32Array {
+	if (values.length === length) return values;
+	const result = new Float32Array(length);
+	result.set(values);
+	return result;
+}
+
+function requirePositive(what: string, value: number): void {
+	if (Number.isFinite(value) && value > 0) return;
+	throw new AlthingError(
+		"learning.invalid_argument",
+		`The ${what} must be a positive number, not ${value}.`,
+		{
+			what,
+			value,
+		},
+	);
+}
