@@ -1,0 +1,147 @@
+/** Parses and type-checks an expression. Only its text and the public schema decide whether it is accepted. */
+import { nearest } from "../../yaml/nearest.ts";
+import { literalDay, validDate } from "./calendar.ts";
+import type { Expression, ValueType } from "./expression.ts";
+import { functionOf } from "./functions.ts";
+import { checkLength, invalid } from "./limits.ts";
+import { type Operand, type Typed, termAs, typed } from "./operands.ts";
+import { additive, among, applied, cast, equal, greater, less, unified } from "./operations.ts";
+import { parse } from "./parse.ts";
+import { StepList, type Term } from "./stepList.ts";
+import { canonicalText, caseParts, quotedName, type Syntax } from "./syntax.ts";
+
+interface Scope {
+	readonly steps: StepList;
+	readonly columns: ReadonlyMap<string, ValueType>;
+}
+
+type Binary = (steps: StepList, a: Operand, b: Operand) => Typed;
+
+const BINARY: ReadonlyMap<string, Binary> = new Map<string, Binary>([
+	["+", (steps, a, b) => additive(steps, "add", a, b)],
+	["-", (steps, a, b) => additive(steps, "subtract", a, b)],
+	["*", (steps, a, b) => applied(steps, "multiply", "number", [a, b])],
+	["/", (steps, a, b) => applied(steps, "divide", "number", [a, b])],
+	["%", (steps, a, b) => applied(steps, "remainder", "number", [a, b])],
+	["and", (steps, a, b) => applied(steps, "and", "yes-no", [a, b])],
+	["or", (steps, a, b) => applied(steps, "or", "yes-no", [a, b])],
+	["=", (steps, a, b) => typed("yes-no", equal(steps, a, b))],
+	["<>", (steps, a, b) => typed("yes-no", steps.not(equal(steps, a, b)))],
+	["<", (steps, a, b) => typed("yes-no", less(steps, a, b))],
+	[">", (steps, a, b) => typed("yes-no", greater(steps, a, b))],
+	["<=", (steps, a, b) => typed("yes-no", steps.not(greater(steps, a, b)))],
+	[">=", (steps, a, b) => typed("yes-no", steps.not(less(steps, a, b)))],
+]);
+
+/**
+ * Checks an expression, which may come from an untrusted peer.
+ * @param columns the type of each column that it may read, by name in NFC
+ * @throws AlthingError `expression.invalid`, with `facts.position`, or `expression.too_large`
+ */
+export function checkExpression(written: string, columns: ReadonlyMap<string, ValueType>): Expression {
+	const tree = parse(written);
+	const text = canonicalText(tree);
+	checkLength(text, "characters after formatting");
+	const list = new StepList();
+	const { type, term } = operandOf(tree, { steps: list, columns });
+	if (type.kind === "null")
+		throw invalid(tree.position, "the result is always null. Use a column or a value.");
+	const steps = list.finish(term);
+	const read = steps.flatMap((step) => (step.op === "column" ? [step.name] : []));
+	return { text, type: bareType(type), columns: read, steps };
+}
+
+/** Drops the other keys of a schema's column, such as its name and bounds. */
+function bareType(type: ValueType): ValueType {
+	if (type.kind !== "category") return { kind: type.kind };
+	const { kind, values, complete, ambiguous } = type;
+	return { kind, values, ...(complete && { complete }), ...(ambiguous && { ambiguous }) };
+}
+
+function operandOf(node: Syntax, scope: Scope): Operand {
+	return { ...typedOf(node, scope), node };
+}
+
+function typedOf(node: Syntax, scope: Scope): Typed {
+	const { steps } = scope;
+	const operands = () => node.args.map((arg) => operandOf(arg, scope)) as [Operand, Operand, ...Operand[]];
+	switch (node.kind) {
+		case "number":
+			return typed("number", node.value);
+		case "text":
+			return { type: { kind: "category", values: [node.value], complete: true }, term: 0 };
+		case "date":
+			return typed("date", literalDay(node.value, node.position));
+		case "true":
+		case "false":
+			return typed("yes-no", Number(node.kind === "true"));
+		case "null":
+			return typed("null", null);
+		case "column":
+			return column(node, scope);
+		case "prefix":
+			return prefixed(steps, node.operator, operands()[0]);
+		case "binary": {
+			const [a, b] = operands();
+			return BINARY.get(node.operator)!(steps, a, b);
+		}
+		case "in":
+		case "between":
+		case "is": {
+			const holds = predicate(steps, node.kind, ...operands());
+			return typed("yes-no", node.negated ? steps.not(holds) : holds);
+		}
+		case "case":
+			return chosen(steps, node, operands());
+		case "call":
+			return functionOf(node)(steps, ...operands());
+		case "cast":
+			return cast(steps, operands()[0], node.to);
+	}
+}
+
+function column({ value: name, position }: Syntax<"column">, { steps, columns }: Scope): Typed {
+	const type = columns.get(name);
+	if (type === undefined) {
+		// Edit distance is quadratic, and a peer chooses the name.
+		const meant = name.length > 64 ? undefined : nearest(name, [...columns.keys()]);
+		const advice =
+			meant === undefined
+				? "Use a column of the schema, and put texts in 'single quotes'."
+				: `Did you mean ${quotedName(meant)}?`;
+		throw invalid(position, `there is no column ${quotedName(name)}. ${advice}`);
+	}
+	const codes = steps.column(name);
+	return { type, term: type.kind === "date" ? validDate(steps, steps.apply("floor", codes)) : codes };
+}
+
+function prefixed(steps: StepList, operator: string, operand: Operand): Typed {
+	if (operator === "not") return typed("yes-no", steps.not(termAs(steps, operand, "yes-no")));
+	const value = termAs(steps, operand, "number");
+	return typed("number", operator === "-" ? steps.negated(value) : value);
+}
+
+function predicate(
+	steps: StepList,
+	kind: "in" | "between" | "is",
+	subject: Operand,
+	...rest: Operand[]
+): Term {
+	if (kind === "is") return steps.apply("isNull", subject.term);
+	if (kind === "in") return among(steps, subject, rest);
+	return steps.not(steps.apply("or", less(steps, subject, rest[0]!), greater(steps, subject, rest[1]!)));
+}
+
+function chosen(steps: StepList, node: Syntax<"case">, operands: readonly Operand[]): Typed {
+	const { subject, branches, otherwise } = caseParts(node, operands);
+	const conditions = branches.map(([when]) =>
+		subject === undefined ? termAs(steps, when, "yes-no") : equal(steps, subject, when),
+	);
+	const results = branches.map(([, result]) => result);
+	const { type, terms } = unified(steps, otherwise === undefined ? results : [...results, otherwise]);
+	const term = conditions.reduceRight<Term>(
+		(rest, condition, at) => steps.apply("if", condition, terms[at] ?? null, rest),
+		terms[branches.length] ?? null,
+	);
+	return { type, term };
+}

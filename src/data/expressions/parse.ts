@@ -1,0 +1,204 @@
+/** Parses an expression by precedence climbing. Each limit is checked before the recursion that it bounds. */
+import type { AlthingError } from "../../../crypto/error.ts";
+import { invalid, MAX_DEPTH, MAX_LIST_ITEMS, MAX_NODES, tooLarge } from "./limits.ts";
+import { BINARY_LEVELS, type Form, LEVEL, quotedName, quotedText, type Syntax } from "./syntax.ts";
+import { type Token, tokensOf } from "./tokens.ts";
+
+const CAST_TYPES = new Map<string, Syntax<"cast">["to"]>([
+	["int", "integer"],
+	["integer", "integer"],
+	["double", "double"],
+	["date", "date"],
+]);
+
+/** The level of every operator that follows an operand. Here `not` starts `not in` or `not between`. */
+const INFIX_LEVELS: ReadonlyMap<string, number> = new Map([
+	...BINARY_LEVELS,
+	["is", LEVEL.is],
+	["in", LEVEL.membership],
+	["between", LEVEL.membership],
+	["not", LEVEL.membership],
+	["::", LEVEL.atom],
+]);
+
+/** @throws AlthingError `expression.invalid` or `expression.too_large` */
+export function parse(text: string): Syntax {
+	return new Parser(tokensOf(text)).whole();
+}
+
+class Parser {
+	private readonly tokens: readonly Token[];
+	private at = 0;
+	private nodes = 0;
+	private openOperands = 0;
+	private openParentheses = 0;
+
+	constructor(tokens: readonly Token[]) {
+		this.tokens = tokens;
+	}
+
+	whole(): Syntax {
+		const tree = this.operand();
+		if (this.next.kind !== "end") throw this.expected("an operator or the end of the expression");
+		return tree;
+	}
+
+	private operand(leastLevel: number = LEVEL.any): Syntax {
+		if (++this.openOperands > MAX_DEPTH) throw tooLarge(MAX_DEPTH, "levels", this.next.position);
+		const tree = this.operations(leastLevel);
+		this.openOperands--;
+		return tree;
+	}
+
+	private operations(leastLevel: number): Syntax {
+		let left = this.first();
+		let unchainable: number | undefined;
+		for (;;) {
+			const level = INFIX_LEVELS.get(this.nextSyntax);
+			if (level === undefined || level < leastLevel) return left;
+			if (level === unchainable)
+				throw invalid(this.next.position, "comparisons cannot be chained. Join them with `and`.");
+			left = this.infix(left, level);
+			unchainable = level === LEVEL.comparison || left.kind === "between" ? level : undefined;
+		}
+	}
+
+	private infix(left: Syntax, level: number): Syntax {
+		const { value: operator, position } = this.next;
+		if (level === LEVEL.membership) return this.membership(left);
+		this.at++;
+		if (operator === "::") return this.node({ kind: "cast", to: this.castType() }, position, [left]);
+		if (operator !== "is")
+			return this.node({ kind: "binary", operator }, position, [left, this.operand(level + 1)]);
+		const negated = this.accept("not");
+		this.expect("null");
+		return this.node({ kind: "is", negated }, position, [left]);
+	}
+
+	private membership(left: Syntax): Syntax {
+		const { position } = this.next;
+		const negated = this.accept("not");
+		if (this.accept("in")) return this.node({ kind: "in", negated }, position, [left, ...this.list()]);
+		if (!this.accept("between")) throw this.expected("`in` or `between`");
+		const low = this.operand(LEVEL.sum);
+		this.expect("and");
+		return this.node({ kind: "between", negated }, position, [left, low, this.operand(LEVEL.sum)]);
+	}
+
+	/** Parses what can start an operand. */
+	private first(): Syntax {
+		const { kind, value, position } = this.next;
+		if (kind === "keyword" || kind === "symbol" || kind === "end") return this.construct();
+		this.at++;
+		if (kind === "number") return this.node({ kind, value: Number(value) }, position);
+		if (kind === "text") return this.node({ kind, value }, position);
+		if (kind === "word" && this.nextSyntax === "(")
+			return this.node({ kind: "call", name: value.toLowerCase() }, position, this.list());
+		if (kind === "word" && value.toLowerCase() === "date" && this.next.kind === "text")
+			return this.node({ kind: "date", value: this.tokens[this.at++]!.value }, position);
+		return this.node({ kind: "column", value }, position);
+	}
+
+	private construct(): Syntax {
+		const { value: operator, position } = this.next;
+		for (const kind of ["true", "false", "null"] as const)
+			if (this.accept(kind)) return this.node({ kind }, position);
+		if (this.accept("not"))
+			return this.node({ kind: "prefix", operator }, position, [this.operand(LEVEL.not)]);
+		if (this.accept("-") || this.accept("+"))
+			return this.node({ kind: "prefix", operator }, position, [this.operand(LEVEL.sign)]);
+		if (this.accept("(")) return this.group(position);
+		if (this.accept("case")) return this.branches(position);
+		if (this.accept("cast")) return this.cast(position);
+		throw this.expected("a value or a column");
+	}
+
+	/** Parentheses are counted apart from levels, so that the canonical text can add some. */
+	private group(position: number): Syntax {
+		if (++this.openParentheses > MAX_DEPTH) throw tooLarge(MAX_DEPTH, "open parentheses", position);
+		const tree = this.operations(LEVEL.any);
+		this.expect(")");
+		this.openParentheses--;
+		return tree;
+	}
+
+	private branches(position: number): Syntax {
+		const hasSubject = this.nextSyntax !== "when";
+		const args = hasSubject ? [this.operand()] : [];
+		this.expect("when");
+		let count = 0;
+		do {
+			if (++count > MAX_LIST_ITEMS) throw tooLarge(MAX_LIST_ITEMS, "branches", this.next.position);
+			args.push(this.operand());
+			this.expect("then");
+			args.push(this.operand());
+		} while (this.accept("when"));
+		const hasElse = this.accept("else");
+		if (hasElse) args.push(this.operand());
+		this.expect("end");
+		return this.node({ kind: "case", hasSubject, hasElse }, position, args);
+	}
+
+	private cast(position: number): Syntax {
+		this.expect("(");
+		const value = this.operand();
+		this.expect("as");
+		const to = this.castType();
+		this.expect(")");
+		return this.node({ kind: "cast", to }, position, [value]);
+	}
+
+	private castType(): Syntax<"cast">["to"] {
+		const type = this.next.kind === "word" ? CAST_TYPES.get(this.next.value.toLowerCase()) : undefined;
+		if (type === undefined) throw this.expected("`integer`, `double` or `date`");
+		this.at++;
+		return type;
+	}
+
+	private list(): Syntax[] {
+		this.expect("(");
+		const items: Syntax[] = [];
+		do {
+			if (items.length === MAX_LIST_ITEMS) throw tooLarge(MAX_LIST_ITEMS, "list items", this.next.position);
+			items.push(this.operand());
+		} while (this.accept(","));
+		if (!this.accept(")")) throw this.expected("`,` or `)`");
+		return items;
+	}
+
+	private node(form: Form, position: number, args: readonly Syntax[] = []): Syntax {
+		if (++this.nodes > MAX_NODES) throw tooLarge(MAX_NODES, "values and operators", position);
+		// A chain such as a + b + c deepens the tree without any recursion in the parser.
+		const depth = 1 + Math.max(0, ...args.map((arg) => arg.depth));
+		if (depth > MAX_DEPTH) throw tooLarge(MAX_DEPTH, "levels", position);
+		return { ...form, args, position, depth };
+	}
+
+	private get next(): Token {
+		return this.tokens[this.at]!;
+	}
+
+	/** The next keyword or symbol. It is empty for a quoted text or name that spells one. */
+	private get nextSyntax(): string {
+		const { kind, value } = this.next;
+		return kind === "keyword" || kind === "symbol" ? value : "";
+	}
+
+	private accept(syntax: string): boolean {
+		if (this.nextSyntax !== syntax) return false;
+		this.at++;
+		return true;
+	}
+
+	private expect(syntax: string): void {
+		if (!this.accept(syntax)) throw this.expected(`\`${syntax}\``);
+	}
+
+	private expected(what: string): AlthingError {
+		const { kind, value, position } = this.next;
+		if (kind === "end") return invalid(position, `the expression ends too early. Add ${what}.`);
+		const found = kind === "text" ? quotedText(value) : kind === "name" ? quotedName(value) : value;
+		const advice = kind === "keyword" ? ' If that is a column, put its name in "double quotes".' : "";
+		return invalid(position, `write ${what} in place of \`${found}\`.${advice}`);
+	}
+}
