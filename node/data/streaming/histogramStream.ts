@@ -12,6 +12,7 @@ import { Examples } from "../../../src/techniques/trees/rounds/examples.ts";
 import { RoundSums } from "../../../src/techniques/trees/rounds/roundSums.ts";
 import { decodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
+import { personsOfJob } from "./personPass.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 
 const BLOCK_ROWS = 4096;
@@ -52,8 +53,19 @@ export class HistogramStream {
 			for (const sample of (await this.#planned?.batchesOf(round)) ?? [])
 				sums.addTraining(new Examples(table, sample), 1);
 		}
-		if (every.length > 0) await passOfJob(this.#records, { every });
+		if (every.length > 0) await this.#read(every);
 		return sums.result();
+	}
+
+	async #read(every: readonly EveryRecord[]): Promise<void> {
+		const { person } = this.#table;
+		if (person === undefined) {
+			await passOfJob(this.#records, { every });
+			return;
+		}
+		for (const { part, rows: blockRows, take } of every)
+			for await (const block of personsOfJob(this.#records, { ...person, part, blockRows }))
+				await take(block);
 	}
 
 	async close(): Promise<void> {
@@ -62,9 +74,9 @@ export class HistogramStream {
 	}
 }
 
-function plannedRounds(job: JobRecords, { spec, encoder }: Table): PlannedRounds | undefined {
+function plannedRounds(job: JobRecords, { spec, encoder, person }: Table): PlannedRounds | undefined {
 	const rate = spec.privacy.samplingRate;
-	if (rate === 1) return undefined;
+	if (rate === 1 || person !== undefined) return undefined;
 	const { rounds } = spec.training;
 	const work = { kind: "batches", sampling: { kind: "poisson", rate }, stepsPerRound: 1 } as const;
 	const here = {

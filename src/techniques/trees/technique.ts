@@ -27,6 +27,7 @@ import { treesDisclosure } from "./disclosure.ts";
 import { histogramPasses, treeJobModel } from "./job/opaque.ts";
 import { tableOf } from "./job/table.ts";
 import {
+	personOf,
 	type ResolvedTreeJob,
 	TREE_KINDS,
 	type TreeJob,
@@ -39,6 +40,7 @@ import {
 	MODULUS_BITS,
 	NOISE_TAIL,
 	planTrees,
+	protectsOrganizations,
 	roundCharges,
 	type TreePlan,
 	totalCharges,
@@ -71,7 +73,15 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	disclosure: treesDisclosure,
 	present: (spec) => {
 		const size = `at most ${largestModel(tableOf(spec)).parameters.toLocaleString("en")} parameters`;
-		return { subject: inWords(spec.model.kind), settings: [modelSetting(spec.model.kind, size)] };
+		const person = personOf(spec);
+		const rows = person && {
+			label: "rows per person",
+			value: `at most ${person.rowsPerPerson} in each round, drawn at random`,
+		};
+		return {
+			subject: inWords(spec.model.kind),
+			settings: [modelSetting(spec.model.kind, size), ...(rows ? [rows] : [])],
+		};
 	},
 	plan: planTrees,
 	jobPlan,
@@ -90,13 +100,26 @@ function traits(spec: ResolvedTreeJob): JobTraits {
 	return {
 		...PLAIN_ROUNDS,
 		rounds: training.rounds,
-		promise: mechanism === "none" ? undefined : { mechanism, epsilon: privacy.epsilon, delta: privacy.delta },
+		promise: promiseOf(spec),
 		selection,
 		contributors: (participants) => contributorsOf(selection, participants),
 		cohortSize: aggregation.cohortSize,
 		model: treeJobModel(spec, () => largestModel(tableOf(spec)).parameters),
 		joinable: aggregation.cohortSize === undefined,
 		recorded: { privacy, mechanism, model },
+	};
+}
+
+function promiseOf(spec: ResolvedTreeJob): JobTraits["promise"] {
+	if (spec.privacy.mechanism === "none") return undefined;
+	const { mechanism, epsilon, delta } = spec.privacy;
+	const person = personOf(spec);
+	return {
+		mechanism,
+		epsilon,
+		delta,
+		...(person && { person }),
+		...(protectsOrganizations(spec) && { coversOrganization: true }),
 	};
 }
 
@@ -134,16 +157,26 @@ function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): Sum
 			if (privacy.mechanism === "none") return {};
 			if (isFinalEvaluation(spec.training, round)) return finalMechanism(plan.final!);
 			const { samplingRate, clippingNorm, unit: privacyUnit } = privacy;
-			return { sensitivity, noiseMultiplier, sigmaLocal, samplingRate, clippingNorm, privacyUnit };
+			return {
+				sensitivity,
+				noiseMultiplier,
+				sigmaLocal,
+				samplingRate,
+				clippingNorm,
+				privacyUnit,
+				...table.person,
+			};
 		},
 	};
 }
 
 function unfit(spec: ResolvedTreeJob, own: OwnRecords): Unfit | undefined {
 	const other = schemaMismatch(spec, own);
-	if (other !== undefined || own.trainingRows <= spec.data.maximumRecordsPerSite) return other;
+	// The public size may count persons, but without noise each of their rows has a record's weight.
+	const units = (spec.privacy.mechanism === "none" ? own.publicRows : undefined) ?? own.trainingRows;
+	if (other !== undefined || units <= spec.data.maximumRecordsPerSite) return other;
 	return {
 		code: "job.too_many_records",
-		reason: `this organization may have more records than the job's sums have room for; set data.maximumRecordsPerSite to ${own.trainingRows} or more`,
+		reason: `this organization may have more records than the job's sums have room for; set data.maximumRecordsPerSite to ${units} or more`,
 	};
 }

@@ -6,7 +6,7 @@
 
 import { type Column, edgesWithin, type OrderedColumn, type Table } from "../job/table.ts";
 import { type ColumnBins, edgesUpTo } from "../model/treeModel.ts";
-import { type Step, type StepSize, startsOf, sumOf } from "../state/step.ts";
+import { type Step, type StepSize, startsOf, sumOf, weighted } from "../state/step.ts";
 import type { Probe, Surveyed, TreeState } from "../state/treeState.ts";
 import { leastAlike } from "./binnedRecords.ts";
 import { categoryShares, orderedShares } from "./constantColumn.ts";
@@ -68,10 +68,13 @@ export function surveyStep(table: Table, state: TreeState): Step {
 	return {
 		edges: edges.slice(0, features),
 		histogramLength: starts.at(-1)!,
-		add(histograms, { bins, offset, label }) {
+		add(histograms, example) {
+			const { bins, offset, label } = example;
+			const share = weighted(example, 1);
 			for (let column = 0; column < features; column++)
-				histograms[starts[column]! + bins[offset + column]!]!++;
-			if (columns.length > features) histograms[starts[features]! + edgesUpTo(edges[features]!, label)]!++;
+				histograms[starts[column]! + bins[offset + column]!]! += share;
+			if (columns.length > features)
+				histograms[starts[features]! + edgesUpTo(edges[features]!, label)]! += share;
 		},
 		vector: (histograms) => histograms.map((records) => records * weight),
 		next(sum, deviation) {

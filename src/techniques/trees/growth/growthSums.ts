@@ -5,7 +5,16 @@
 import { cutAxis, wholeAxis } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import { type Axis, leafOf, mapLeaves, type Tree } from "../model/treeModel.ts";
-import { type Draw, drawsOf, onGrid, type Step, stratified, sumOf, sumOfSquares } from "../state/step.ts";
+import {
+	type Draw,
+	drawsOf,
+	onGrid,
+	type Step,
+	stratified,
+	sumOf,
+	sumOfSquares,
+	weighted,
+} from "../state/step.ts";
 import type { Bud, TreeState } from "../state/treeState.ts";
 import type { Shape } from "./shape.ts";
 
@@ -57,16 +66,17 @@ export function growthSums(table: Table, shape: Shape, state: TreeState): Growth
 		units,
 		edges: state.bins.map(({ edges }) => edges),
 		histogramLength: length,
-		add(sums, { bins, offset, residual, curvature }) {
+		add(sums, example) {
+			const { bins, offset, residual, curvature } = example;
 			const factor = hasNoise ? Math.min(1, clippingNorm / Math.sqrt(sumOfSquares(residual))) : 1;
 			const leaf = leafOf(grown, bins, offset).start;
 			for (let k = 0; k < outputs; k++) {
-				sums[leaf + k]! += onGrid(units.residual * factor * residual[k]!);
-				sums[leaf + outputs + k]! += onGrid(units.curvature * curvature[k]!);
-				inCell[k] = onGrid(units.splitResidual * factor * residual[k]!);
+				sums[leaf + k]! += weighted(example, units.residual * factor * residual[k]!);
+				sums[leaf + outputs + k]! += weighted(example, units.curvature * curvature[k]!);
+				inCell[k] = weighted(example, units.splitResidual * factor * residual[k]!);
 			}
-			sums[leaf + 2 * outputs]! += units.records;
-			inCell[outputs] = onGrid(units.splitWeight * Math.min(1, sumOf(curvature)));
+			sums[leaf + 2 * outputs]! += weighted(example, units.records);
+			inCell[outputs] = weighted(example, units.splitWeight * Math.min(1, sumOf(curvature)));
 			for (const tree of growing)
 				for (const { axis, start } of leafOf(tree, bins, offset).histograms) {
 					const at = start + axis.cellOf[bins[offset + axis.column]!]! * inCell.length;

@@ -3,8 +3,9 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { type Bounds, dayOf } from "../../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
 import { normalText } from "../../../data/features/text.ts";
+import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
 import type { Task } from "../../../learning/model.ts";
-import type { ResolvedTreeJob } from "./treeJob.ts";
+import { personOf, type ResolvedTreeJob } from "./treeJob.ts";
 
 export interface OrderedColumn {
 	readonly kind: "ordered";
@@ -31,6 +32,8 @@ export interface Table {
 	/** The pairs of column indices that the job names. */
 	readonly namedPairs: readonly (readonly number[])[];
 	readonly hasNoise: boolean;
+	/** Undefined unless the unit of privacy is the person. */
+	readonly person: PersonBounds | undefined;
 }
 
 /** A categorical term has one contrast per value, each over all values, so its cost is quadratic. */
@@ -68,6 +71,7 @@ export function tableOf(spec: ResolvedTreeJob): Table {
 		outputs: classes > 2 ? classes : 1,
 		namedPairs,
 		hasNoise: privacy.mechanism !== "none",
+		person: personOf(spec),
 	};
 }
 

@@ -12,6 +12,13 @@ import {
 	phaseTimeoutMs,
 } from "../../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../../jobs/keys/describedRecords.ts";
+import {
+	type PersonBounds,
+	personBoundsOf,
+	rowsPerPerson,
+	sitesPerPerson,
+	unitContradiction,
+} from "../../../jobs/keys/privacyUnit.ts";
 import { selectionContradiction, selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
 import { finalEvaluationShare } from "../../training/evaluation/evaluationBudget.ts";
 import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts";
@@ -22,6 +29,8 @@ export { TREE_KINDS } from "../../../learning/treeKinds.ts";
 
 const MAX_BINS = 256;
 const MAX_PAIRS = 64;
+/** A person's rows share one record's weight, so more rows cost time but hardly any noise. */
+const DEFAULT_ROWS_PER_PERSON = 32;
 
 const bins = z
 	.strictObject({
@@ -99,7 +108,9 @@ const modelSchema = z.discriminatedUnion("kind", [
 			.min(1)
 			.max(1e9)
 			.default(5)
-			.describe("Leaves with fewer records are merged, as are leaves that noise would dominate."),
+			.describe(
+				"Leaves with fewer records are merged, as are leaves that noise would dominate. With `privacy.unit: person`, all rows of a person count as one record.",
+			),
 		bins,
 	}),
 ]);
@@ -109,7 +120,7 @@ const samplingRate = z
 	.min(1e-6)
 	.max(1)
 	.default(1)
-	.describe("The probability that a record is sampled for a round.");
+	.describe("The probability that a record, or a person with `unit: person`, is sampled for a round.");
 const noised = {
 	epsilon: z.number().min(0.01).max(100).describe("The epsilon of the differential privacy guarantee."),
 	delta: z.number().positive().max(1e-2).describe("The delta of the guarantee, such as 1e-6."),
@@ -120,6 +131,10 @@ const noised = {
 		.default(0.5)
 		.describe("The L2 bound on one record's residual. A completely wrong class has a residual of 1."),
 	samplingRate,
+	rowsPerPerson: rowsPerPerson.describe(
+		`With \`unit: person\`, the maximum number of a person's rows in a round, drawn anew at random; ${DEFAULT_ROWS_PER_PERSON} by default.`,
+	),
+	sitesPerPerson,
 };
 
 const privacySchema = z.discriminatedUnion("mechanism", [
@@ -130,14 +145,17 @@ const privacySchema = z.discriminatedUnion("mechanism", [
 				"Distributed differential privacy: each participant adds a share of the noise under secure aggregation.",
 			),
 		unit: z
-			.enum(["record", "client"])
+			.enum(["record", "person", "client"])
 			.default("record")
-			.describe("The privacy unit: one record or one organization."),
+			.describe("The privacy unit: one record, all rows of one person, or one organization."),
 		...noised,
 	}),
 	z.strictObject({
 		mechanism: z.literal("site_gaussian").describe("Each participant adds the full noise itself."),
-		unit: z.literal("record").default("record"),
+		unit: z
+			.enum(["record", "person"])
+			.default("record")
+			.describe("The privacy unit: one record or all rows of one person."),
 		...noised,
 	}),
 	z.strictObject({ mechanism: z.literal("none"), samplingRate }),
@@ -154,7 +172,7 @@ export const treeJobSchema = z.strictObject({
 			.max(1e9)
 			.default(100_000)
 			.describe(
-				"A public upper bound on each organization's training records. It determines the integer scale of the sums.",
+				"A public upper bound on each organization's training records, or persons with `privacy.unit: person`. It determines the integer scale of the sums.",
 			),
 	}),
 	model: modelSchema,
@@ -195,6 +213,11 @@ export const treeJobSchema = z.strictObject({
 export type TreeJob = z.infer<typeof treeJobSchema>;
 export type ResolvedTreeJob = TreeJob & { data: { description: DatasetSchema } };
 
+/** Returns the limits on a person's contribution, if the person is the unit of privacy. */
+export function personOf({ privacy }: TreeJob): PersonBounds | undefined {
+	return privacy.mechanism === "none" ? undefined : personBoundsOf(privacy, DEFAULT_ROWS_PER_PERSON);
+}
+
 /**
  * Checks the rules that span several keys.
  * @param where names the job in errors
@@ -204,6 +227,7 @@ export function validatedTreeJob(spec: TreeJob, where: string): TreeJob {
 	const { privacy, selection } = spec;
 	const rounds = { ...spec, training: { schedule: "synchronous" } } as const;
 	const contradicts =
+		(privacy.mechanism === "none" ? undefined : unitContradiction(privacy)) ??
 		contributionTimeContradiction(rounds) ??
 		cohortTreeContradiction(rounds) ??
 		(selection && selectionContradiction(selection, privacy));

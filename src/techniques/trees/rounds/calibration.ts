@@ -4,7 +4,7 @@
  * and a factor for the log-odds, by Newton steps on unclipped residuals.
  */
 import type { Table } from "../job/table.ts";
-import { NEWTON_FACTOR, onGrid, type Step, type StepSize } from "../state/step.ts";
+import { NEWTON_FACTOR, type Step, type StepSize, weighted } from "../state/step.ts";
 import type { TreeState } from "../state/treeState.ts";
 
 export const CALIBRATION_SIZE: StepSize = { length: 5, touched: 5 };
@@ -34,14 +34,15 @@ export function calibrationStep(state: TreeState): Step {
 	return {
 		edges: state.bins.map(({ edges }) => edges),
 		histogramLength: CALIBRATION_SIZE.length,
-		add(sums, { score, residual, curvature }) {
+		add(sums, example) {
+			const { score, residual, curvature } = example;
 			const x = within(1, score / MAX_SCORE);
 			const [r, h] = [RESIDUAL_UNIT * residual[0]!, CURVATURE_UNIT * curvature[0]!];
-			sums[0]! += onGrid(r);
-			sums[1]! += onGrid(r * x);
-			sums[2]! += onGrid(h);
-			sums[3]! += onGrid(h * x);
-			sums[4]! += onGrid(h * x * x);
+			sums[0]! += weighted(example, r);
+			sums[1]! += weighted(example, r * x);
+			sums[2]! += weighted(example, h);
+			sums[3]! += weighted(example, h * x);
+			sums[4]! += weighted(example, h * x * x);
 		},
 		vector: (sums) => sums,
 		next([r = 0, rx = 0, h = 0, hx = 0, hxx = 0], deviation) {

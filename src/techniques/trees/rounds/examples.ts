@@ -3,7 +3,6 @@
  * evaluation.
  */
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import { exampleLoss, exampleScore } from "../../../learning/loss.ts";
 import type { Task } from "../../../learning/model.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
@@ -11,13 +10,14 @@ import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
 import { binned } from "../bins/binnedRecords.ts";
 import type { Table } from "../job/table.ts";
 import { addScores, applyLink } from "../model/treeModel.ts";
-import { type Example, NEWTON_FACTOR, onGrid, type Step, sumOfSquares } from "../state/step.ts";
+import { type Example, gridFor, NEWTON_FACTOR, onGrid, type Step, sumOfSquares } from "../state/step.ts";
 import { decodeTree, type TreeState } from "../state/treeState.ts";
+import { forEachUnit, type UnitRows } from "./units.ts";
 
 /** Caches the bins and scores of a participant's records between rounds. */
 export class Examples {
 	readonly #table: Table;
-	readonly #records: Rows;
+	readonly #records: UnitRows;
 	#edges: string | undefined;
 	#bins: Uint16Array = new Uint16Array();
 	readonly #scores: Float64Array;
@@ -26,18 +26,10 @@ export class Examples {
 	/** The last included tree. It is not certified yet, so the job may replace it. */
 	#newest: Uint8Array = new Uint8Array();
 
-	constructor(table: Table, records: Rows) {
+	constructor(table: Table, records: UnitRows) {
 		this.#table = table;
 		this.#records = records;
 		this.#scores = new Float64Array(records.rows * table.outputs);
-	}
-
-	get records(): Rows {
-		return this.#records;
-	}
-
-	get rows(): number {
-		return this.#records.rows;
 	}
 
 	/** Returns the cache's size in bytes for this many records. */
@@ -45,39 +37,59 @@ export class Examples {
 		return rows * (Uint16Array.BYTES_PER_ELEMENT * columns.length + Float64Array.BYTES_PER_ELEMENT * outputs);
 	}
 
-	/** @param sample the indices of the records in the round; all by default */
-	addTo(histograms: Float64Array, step: Step, state: TreeState, sample?: Int32Array): void {
+	/** @param samplingRate the probability that each record or person joins the round */
+	addTo(histograms: Float64Array, step: Step, state: TreeState, samplingRate: number): void {
 		this.#follow(step, state);
-		const { task, outputs, columns } = this.#table;
-		const { labels, rows } = this.#records;
+		const { task, outputs, columns, person, spec } = this.#table;
+		const { labels } = this.#records;
 		const { centre, spread } = state.output;
 		const [residual, curvature] = [new Float64Array(outputs), new Float64Array(outputs)];
-		const example: Example = { bins: this.#bins, offset: 0, label: 0, score: 0, residual, curvature };
-		for (let i = 0; i < (sample?.length ?? rows); i++) {
-			const row = sample?.[i] ?? i;
+		const grid = gridFor(person?.rowsPerPerson ?? 1, spec.data.maximumRecordsPerSite);
+		const example: Example = {
+			bins: this.#bins,
+			offset: 0,
+			label: 0,
+			score: 0,
+			residual,
+			curvature,
+			weight: 1,
+			grid,
+		};
+		const add = (row: number): void => {
 			example.offset = row * columns.length;
 			example.label = labels[row]!;
 			for (let k = 0; k < outputs; k++) residual[k] = centre + spread * this.#scores[row * outputs + k]!;
 			example.score = residual[0]!;
 			differentiate(task, example, spread);
 			step.add(histograms, example);
-		}
+		};
+		forEachUnit(this.#records, person, samplingRate, (rows) => {
+			example.weight = 1 / rows.length;
+			for (const row of rows) add(row);
+		});
 	}
 
+	/** A person counts as one example, with the mean loss and score of their rows. */
 	evaluate(step: Step, state: TreeState): Evaluation {
 		this.#follow(step, state);
-		const { task, outputs } = this.#table;
-		const { labels, rows } = this.#records;
+		const { task, outputs, person } = this.#table;
+		const { labels } = this.#records;
 		const { centre, spread } = state.output;
 		const logits = new Float32Array(outputs);
-		let [lossSum, correct] = [0, 0];
-		for (let row = 0; row < rows; row++) {
-			for (let k = 0; k < outputs; k++) logits[k] = centre + spread * this.#scores[row * outputs + k]!;
-			const loss = exampleLoss(task, logits, labels[row]!);
-			lossSum += loss < LOSS_BOUND ? onGrid(loss) : LOSS_BOUND;
-			correct += onGrid(exampleScore(task, logits, labels[row]!));
-		}
-		return { lossSum, correct, examples: rows };
+		const sums = { lossSum: 0, correct: 0, examples: 0 };
+		forEachUnit(this.#records, person, 1, (rows) => {
+			let [losses, scores] = [0, 0];
+			for (const row of rows) {
+				for (let k = 0; k < outputs; k++) logits[k] = centre + spread * this.#scores[row * outputs + k]!;
+				const loss = exampleLoss(task, logits, labels[row]!);
+				losses += loss < LOSS_BOUND ? onGrid(loss) : LOSS_BOUND;
+				scores += onGrid(exampleScore(task, logits, labels[row]!));
+			}
+			sums.lossSum += onGrid(losses / rows.length);
+			sums.correct += onGrid(scores / rows.length);
+			sums.examples++;
+		});
+		return sums;
 	}
 
 	#follow({ edges }: Step, { terms, trees }: TreeState): void {

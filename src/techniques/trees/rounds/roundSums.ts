@@ -2,7 +2,6 @@
  * A participant's exact sums for one round, collected in memory or block by block. They never leave the node.
  */
 
-import { sampleRecords } from "../../../data/batches/poissonSampling.ts";
 import { reportsLosses } from "../../../jobs/keys/selectionChoice.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
@@ -33,22 +32,20 @@ export class RoundSums {
 	}
 
 	/**
-	 * @param samplingRate the probability that each record joins the round; 1 for records that are already
+	 * @param samplingRate the probability that each record or person joins the round; 1 if they are already
 	 *   sampled
 	 */
 	addTraining(examples: Examples, samplingRate: number): void {
-		const sample = samplingRate < 1 ? sampleRecords(examples.records, samplingRate) : undefined;
-		examples.addTo(this.#histograms, this.#step, this.#state, sample);
+		examples.addTo(this.#histograms, this.#step, this.#state, samplingRate);
 	}
 
 	addHeldOut(examples: Examples): void {
-		const { lossSum, correct } = examples.evaluate(this.#step, this.#state);
-		for (const [i, figure] of [lossSum / LOSS_BOUND, correct, examples.rows].entries())
-			this.#figures[i]! += figure;
+		const { lossSum, correct, examples: count } = examples.evaluate(this.#step, this.#state);
+		for (const [i, figure] of [lossSum / LOSS_BOUND, correct, count].entries()) this.#figures[i]! += figure;
 	}
 
 	/**
-	 * Returns the three test metrics, to each of which a record adds 0 to 1, followed by the step's vector, if
+	 * Returns the three test metrics, to each of which a record or person adds 0 to 1, followed by the step's vector, if
 	 * any.
 	 */
 	result(): Float64Array {

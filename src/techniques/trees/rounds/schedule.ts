@@ -48,9 +48,12 @@ export function largestStep(table: Table): StepSize {
 			? [growthSize(table, shapeOf(table, model))]
 			: [cycleSize(table), pairSearchSize(table)];
 	const sizes = [surveySize(table), ...boosting, CALIBRATION_SIZE];
+	const rows = table.person?.rowsPerPerson ?? 1;
 	return {
 		length: Math.max(...sizes.map(({ length }) => length)),
-		touched: Math.max(...sizes.map(({ touched }) => touched)),
+		touched: Math.max(
+			...sizes.map(({ length, touched }) => Math.max(touched, Math.min(length, rows * touched))),
+		),
 	};
 }
 

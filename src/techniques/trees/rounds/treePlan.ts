@@ -6,16 +6,18 @@
  * multiplies by `scale` and rounds, which moves each of those coordinates by less than 1 more, so the
  * sensitivity is scale + sqrt(touched). Clamping to the ring's range does not increase it. Every round is
  * therefore the same Gaussian mechanism, whatever it measures.
+ *
+ * Each of a person's k rows has the weight 1/k, so by the triangle inequality a person also moves a part by at
+ * most 1. Only `touched` grows, because the rows may be in different cells.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ContributionFacts, RoundCharge } from "../../../jobs/charges.ts";
 import { knownShares, type Participation } from "../../../jobs/participation.ts";
-import { calibrateNoiseMultiplier, roundEvent } from "../../../privacy/accounting/calibration.ts";
-import { composed, gaussian, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
+import { composed, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
 import { PARTITIONS } from "../../../privacy/budget/records.ts";
 import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
-import { accountedDelta, DELTA_RESERVE, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
+import { DELTA_RESERVE, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
 import { divideEvaluationBudget, isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import {
 	type FinalEvaluationPlan,
@@ -23,7 +25,18 @@ import {
 	planFinalEvaluation,
 } from "../../training/evaluation/finalEvaluation.ts";
 import { reportCharges } from "../../training/plan/charges.ts";
-import { planReports, type ReportPlan, SHARED_EVALUATION } from "../../training/plan/lossReports.ts";
+import {
+	planReports,
+	type ReportPlan,
+	reportEvent,
+	SHARED_EVALUATION,
+} from "../../training/plan/lossReports.ts";
+import {
+	calibrateEvaluations,
+	calibrateSteps,
+	releaseEvent,
+	sitesOf,
+} from "../../training/plan/noise/severalSites.ts";
 import { maxSampleSize } from "../../training/plan/recordReach.ts";
 import { tableOf } from "../job/table.ts";
 import type { ResolvedTreeJob } from "../job/treeJob.ts";
@@ -32,7 +45,7 @@ import type { StepSize } from "../state/step.ts";
 
 export interface PartPlan {
 	readonly length: number;
-	/** The integer units per record, or per organization if the privacy unit is `client`. */
+	/** The integer units per record or person, or per organization if the privacy unit is `client`. */
 	readonly scale: number;
 	/** L2, in integer units. */
 	readonly sensitivity: number;
@@ -99,20 +112,18 @@ function evaluationsOf({ training }: ResolvedTreeJob): number {
 
 /**
  * The training and test sets are disjoint, so each gets the whole epsilon. An organization, however, is in
- * both.
+ * both, and so may be a person at several participants.
  */
 function multipliersOf(spec: ResolvedTreeJob): readonly [step: number, evaluation: number] {
 	const { privacy, training } = spec;
 	if (privacy.mechanism === "none") return [0, 0];
 	const calibrated = (steps: number, samplingProbability = 1) =>
-		calibrateNoiseMultiplier({
-			epsilon: privacy.epsilon,
-			delta: accountedDelta(privacy.delta),
-			samplingProbability,
-			steps,
-		});
+		calibrateSteps(privacy, true, { samplingProbability, steps });
 	if (!protectsOrganizations(spec))
-		return [calibrated(training.rounds, privacy.samplingRate), calibrated(evaluationsOf(spec))];
+		return [
+			calibrated(training.rounds, privacy.samplingRate),
+			calibrateEvaluations(privacy, evaluationsOf(spec)),
+		];
 	const both = calibrated(training.rounds + evaluationsOf(spec));
 	return [both, both];
 }
@@ -150,7 +161,9 @@ function planPart(
 function requireRoomInDelta(spec: ResolvedTreeJob, plan: TreePlan, who: Participation): void {
 	const { privacy, training } = spec;
 	if (privacy.mechanism === "none") return;
-	const slack = training.rounds * slackOfRound(plan, who, MAX_SAMPLER_DISTANCE, privacy.epsilon);
+	// With several sites, a round's step and its evaluation are charged to the same budget.
+	const charges = training.rounds * (sitesOf(privacy) > 1 ? 2 : 1);
+	const slack = charges * slackOfRound(privacy, plan, who, MAX_SAMPLER_DISTANCE);
 	if (slack <= DELTA_RESERVE * privacy.delta) return;
 	throw new AlthingError(
 		"job.invalid",
@@ -160,17 +173,18 @@ function requireRoomInDelta(spec: ResolvedTreeJob, plan: TreePlan, who: Particip
 }
 
 function slackOfRound(
+	privacy: Exclude<ResolvedTreeJob["privacy"], { mechanism: "none" }>,
 	{ step, evaluation }: TreePlan,
 	who: Participation,
 	samplerDistance: number,
-	epsilon: number,
 ): number {
+	const releases = privacy.mechanism === "site_gaussian" ? sitesOf(privacy) : 1;
 	return slackDelta({
 		sigmaLocal: Math.min(step.sigmaLocal, evaluation.sigmaLocal),
-		length: step.length + evaluation.length,
+		length: (step.length + evaluation.length) * releases,
 		maximumContributors: who.participants,
 		samplerDistance,
-		epsilon: slackEpsilon(epsilon),
+		epsilon: slackEpsilon(privacy.epsilon),
 	});
 }
 
@@ -184,8 +198,10 @@ export function roundCharges(
 	const { privacy, training } = spec;
 	if (privacy.mechanism === "none") return [];
 	if (isFinalEvaluation(training, round)) return finalCharges(privacy, plan.final!, who, samplerDistance);
-	const extraDelta = slackOfRound(plan, who, samplerDistance, privacy.epsilon);
-	const evaluations = evaluates(training, round) ? [gaussian(plan.evaluation.noiseMultiplier)] : [];
+	const extraDelta = slackOfRound(privacy, plan, who, samplerDistance);
+	const evaluations = evaluates(training, round)
+		? [releaseEvent(privacy, 1, plan.evaluation.noiseMultiplier)]
+		: [];
 	return [
 		...byPartition(spec, stepEvent(spec, plan), evaluations).map((charge) => ({ ...charge, extraDelta })),
 		...reportCharges(plan, { samplerDistance, epsilon: slackEpsilon(privacy.epsilon) }),
@@ -196,13 +212,15 @@ export function roundCharges(
 export function totalCharges(spec: ResolvedTreeJob, plan: TreePlan): Omit<RoundCharge, "extraDelta">[] {
 	if (spec.privacy.mechanism === "none") return [];
 	const { rounds, finalEvaluationShare } = spec.training;
-	const curve = selfComposed(gaussian(plan.evaluation.noiseMultiplier), evaluationsOf(spec));
+	const curve = selfComposed(
+		releaseEvent(spec.privacy, 1, plan.evaluation.noiseMultiplier),
+		evaluationsOf(spec),
+	);
 	const evaluations = [
 		...(finalEvaluationShare === 1 ? [] : [curve]),
-		...(plan.final === undefined ? [] : [gaussian(plan.final.noiseMultiplier)]),
+		...(plan.final === undefined ? [] : [releaseEvent(spec.privacy, 1, plan.final.noiseMultiplier)]),
 	];
-	const reports =
-		plan.report === undefined ? [] : [selfComposed(gaussian(plan.report.noiseMultiplier), rounds)];
+	const reports = plan.report === undefined ? [] : [selfComposed(reportEvent(plan.report), rounds)];
 	return byPartition(spec, selfComposed(stepEvent(spec, plan), rounds), [
 		composed(...evaluations, ...reports),
 	]);
@@ -210,7 +228,11 @@ export function totalCharges(spec: ResolvedTreeJob, plan: TreePlan): Omit<RoundC
 
 /** Sampling records gives no amplification if the privacy unit is an organization. */
 function stepEvent(spec: ResolvedTreeJob, { step }: TreePlan): PrivacyEvent {
-	return roundEvent(protectsOrganizations(spec) ? 1 : spec.privacy.samplingRate, step.noiseMultiplier);
+	return releaseEvent(
+		spec.privacy,
+		protectsOrganizations(spec) ? 1 : spec.privacy.samplingRate,
+		step.noiseMultiplier,
+	);
 }
 
 function byPartition(

@@ -19,6 +19,10 @@ export interface Example {
 	readonly residual: Float64Array;
 	/** The second derivative of the loss for each output, scaled to an L2 norm of at most 1. */
 	readonly curvature: Float64Array;
+	/** 1, or 1/k for each of a person's k rows, so that together they move the sums no more than one record. */
+	weight: number;
+	/** The steps per unit to which weighted values are rounded, a power of two. */
+	readonly grid: number;
 }
 
 export interface Step {
@@ -26,9 +30,9 @@ export interface Step {
 	readonly edges: readonly (readonly number[])[];
 	/** The total number of values in all histograms. */
 	readonly histogramLength: number;
-	/** Adds a record to the histograms. The added values must be unchanged by {@link onGrid}. */
+	/** Adds a record to the histograms. Every added value must come from {@link weighted}. */
 	add(histograms: Float64Array, example: Example): void;
-	/** A linear function of the histograms. In a job with noise one record moves it by at most 1 in L2 norm. */
+	/** A linear function of the histograms. In a job with noise one record moves it by at most its weight in L2 norm. */
 	vector(histograms: Float64Array): Float64Array;
 	/**
 	 * @param sum the sum of the survivors' vectors
@@ -41,18 +45,35 @@ export interface Step {
 export interface StepSize {
 	/** The maximum number of coordinates. */
 	readonly length: number;
-	/** The maximum number of coordinates that one record changes. */
+	/** The maximum number of coordinates that one record, or in `largestStep` one person, changes. */
 	readonly touched: number;
 }
 
 const GRID = 2 ** 18;
+/** Doubles hold integers up to 2^53, and no step adds more than 2^3 to a sum for one person. */
+const EXACT_STEPS = 2 ** 50;
 
 /**
- * Rounds towards zero to a multiple of 2^-18. Sums of such values are exact in doubles, so that no record changes how
+ * Returns a grid on which a weight of 1/k loses no precision, or else the finest one that keeps all sums exact.
+ * @param persons a public bound on a participant's persons, at most 2^30
+ */
+export function gridFor(rowsPerPerson: number, persons: number): number {
+	let grid = GRID;
+	while (grid < GRID * rowsPerPerson && 2 * grid * persons <= EXACT_STEPS) grid *= 2;
+	return grid;
+}
+
+/**
+ * Rounds towards zero, by default to a multiple of 2^-18. Sums of such values are exact in doubles, so that no record changes how
  * the others' sum is rounded (Casacuberta et al. 2022).
  */
-export function onGrid(value: number): number {
-	return Math.trunc(value * GRID) / GRID;
+export function onGrid(value: number, grid = GRID): number {
+	return Math.trunc(value * grid) / grid;
+}
+
+/** Returns what a record adds to a sum for `value`. */
+export function weighted({ weight, grid }: Example, value: number): number {
+	return onGrid(weight * value, grid);
 }
 
 export function sumOf(values: ArrayLike<number>): number {

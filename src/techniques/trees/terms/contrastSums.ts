@@ -4,7 +4,7 @@
  */
 import type { Table } from "../job/table.ts";
 import { cellOf } from "../model/treeModel.ts";
-import { onGrid, type Step, startsOf, sumOfSquares } from "../state/step.ts";
+import { type Step, startsOf, sumOfSquares, weighted } from "../state/step.ts";
 import type { TreeState } from "../state/treeState.ts";
 import { type Contrasts, squaredReach } from "./contrasts.ts";
 
@@ -39,7 +39,8 @@ export function contrastSums(
 		edges: state.bins.map(({ edges }) => edges),
 		histogramLength: histogramStarts.at(-1)!,
 		parts,
-		add(histograms, { bins, offset, residual }) {
+		add(histograms, example) {
+			const { bins, offset, residual } = example;
 			let reach = 0;
 			for (let term = 0; term < all.length; term++) {
 				const cell = cellOf(all[term]!.axes, bins, offset);
@@ -49,7 +50,7 @@ export function contrastSums(
 			const length = Math.sqrt(Math.max(MIN_SQUARED_REACH, reach) * sumOfSquares(residual));
 			const factor = clippingNorm === undefined ? 1 : 1 / Math.max(clippingNorm, length);
 			for (let k = 0; k < outputs; k++) {
-				const value = onGrid(residual[k]! * factor);
+				const value = weighted(example, residual[k]! * factor);
 				if (value !== 0)
 					for (let term = 0; term < places.length; term++) histograms[places[term]! + k]! += value;
 			}

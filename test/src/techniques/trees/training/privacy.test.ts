@@ -10,24 +10,12 @@ import { METRIC_COUNT, planTrees } from "../../../../../src/techniques/trees/rou
 import { applySum, Contributor } from "../../../../../src/techniques/trees/rounds/treeRound.ts";
 import { sumOf, sumOfSquares } from "../../../../../src/techniques/trees/state/step.ts";
 import { decodeTreeState } from "../../../../../src/techniques/trees/state/treeState.ts";
-import { dealt, generatedTable } from "../../../../../testnet/simulate/generatedTables.ts";
+import { dealt } from "../../../../../testnet/simulate/generatedTables.ts";
 import { planJob } from "../../../catalog/jobPlan.ts";
-import { BEACON, PRIVATE, treeJob, WHO } from "./treeJobs.ts";
+import { BEACON, PRIVATE, tablesOfEachTask, treeJob, WHO } from "./treeJobs.ts";
 
-const patients = generatedTable("readmissions", 1500);
-const classes = ["a", "b", "c"];
-const TABLES = {
-	binary: patients,
-	regression: generatedTable("stays", 1500),
-	multiclass: {
-		description: { ...patients.description, label: { kind: "class" as const, column: "class", classes } },
-		records: {
-			...patients.records,
-			labelNames: classes,
-			labels: patients.records.labels.map((label, row) => label + (row % 2)),
-		},
-	},
-};
+const TABLES = tablesOfEachTask(1500);
+const patients = TABLES.binary;
 const norm = (values: ArrayLike<number>) => Math.sqrt(sumOfSquares(values));
 const first = (records: Dataset, rows: number) =>
 	gather(

@@ -1,5 +1,6 @@
 import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
 import type { ResolvedTreeJob } from "../../../../../src/techniques/trees/job/treeJob.ts";
+import { generatedTable } from "../../../../../testnet/simulate/generatedTables.ts";
 
 export const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
 export const BEACON = new Uint8Array(32).fill(7);
@@ -11,4 +12,21 @@ export function treeJob(description: unknown, model: object, keys: object = {}):
 	return resolveSpecification(
 		checkAnyJob({ ...job, training: { rounds: 30 }, privacy: { mechanism: "none" }, ...keys }),
 	) as ResolvedTreeJob;
+}
+
+export function tablesOfEachTask(rows: number) {
+	const patients = generatedTable("readmissions", rows);
+	const classes = ["a", "b", "c"];
+	return {
+		binary: patients,
+		regression: generatedTable("stays", rows),
+		multiclass: {
+			description: { ...patients.description, label: { kind: "class" as const, column: "class", classes } },
+			records: {
+				...patients.records,
+				labelNames: classes,
+				labels: patients.records.labels.map((label, row) => label + (row % 2)),
+			},
+		},
+	};
 }

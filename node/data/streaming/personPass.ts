@@ -1,0 +1,63 @@
+/** A pass that yields the training or test set of a streamed dataset in blocks of whole persons. */
+import { batchOfExamples } from "../../../src/data/batches/exampleBatches.ts";
+import type { Part } from "../../../src/data/batches/streamedPass.ts";
+import type { ColumnChunk } from "../../../src/data/columns.ts";
+import type { Dataset } from "../../../src/data/dataset.ts";
+import { type PersonBlock, personGroups } from "../../../src/data/persons/personGroups.ts";
+import { prepare } from "../../../src/data/schema.ts";
+import { changed, rowsOfPart, splitterOf } from "../../../src/data/split/split.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import type { JobRecords } from "./jobRecords.ts";
+
+/**
+ * Yields model inputs, encoded from float32 codes, with at most `rowsPerPerson` random rows of each person.
+ * @param blockRows a block ends with the person who reaches this many rows
+ * @throws AlthingError `data.*`
+ */
+export async function* personsOfJob(
+	{ open, records, batchMemoryMiB, signal }: JobRecords,
+	{
+		part,
+		rowsPerPerson,
+		blockRows,
+	}: { readonly part: Part; readonly rowsPerPerson: number; readonly blockRows: number },
+): AsyncIterable<Dataset> {
+	const { description, splitKey: key, split: kind, trainingRows, heldOutRows } = records;
+	const labelNames = description.label.kind === "class" ? description.label.classes : [];
+	const source = await open();
+	try {
+		const isInPart = rowsOfPart(
+			splitterOf({ kind, key, heldOutFraction: HELD_OUT_FRACTION }, source, description),
+			part,
+		);
+		let rows = 0;
+		const keep = (chunk: ColumnChunk, row: number) => {
+			rows++;
+			return isInPart(chunk, row);
+		};
+		for await (const group of personGroups(source, { memoryMiB: batchMemoryMiB, signal, keep, labelNames }))
+			for (const block of blocksOf(group, rowsPerPerson, blockRows)) yield prepare(block, description);
+		if (rows !== trainingRows + heldOutRows) throw changed(source.name);
+	} finally {
+		await source.close();
+	}
+}
+
+/** Encoding can make a row a thousand times wider, so a group is encoded in pieces. */
+function* blocksOf(group: PersonBlock, rowsPerPerson: number, blockRows: number): Iterable<Dataset> {
+	const codes = {
+		...group,
+		features: new Float32Array(group.features),
+		labels: new Float32Array(group.labels),
+	};
+	const { personStarts } = group;
+	const persons: number[] = [];
+	let rows = 0;
+	for (let person = 0; person + 1 < personStarts.length; person++) {
+		persons.push(person);
+		rows += Math.min(rowsPerPerson, personStarts[person + 1]! - personStarts[person]!);
+		if (rows < blockRows && person + 2 < personStarts.length) continue;
+		yield batchOfExamples(codes, Int32Array.from(persons.splice(0)), rowsPerPerson);
+		rows = 0;
+	}
+}

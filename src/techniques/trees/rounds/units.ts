@@ -1,0 +1,39 @@
+/** Groups the rows of a round by unit of privacy: single records, or the rows drawn for each person. */
+import { sampleExamples } from "../../../data/batches/exampleBatches.ts";
+import type { Rows } from "../../../data/batches/plannedBatches.ts";
+import { sampleRecords } from "../../../data/batches/poissonSampling.ts";
+import type { Dataset } from "../../../data/dataset.ts";
+import { drawRows, noPerson, personCount } from "../../../data/persons/drawRows.ts";
+import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
+
+export type UnitRows = Rows & Pick<Dataset, "personStarts">;
+
+/**
+ * Visits a fresh Poisson sample of the units.
+ * @param person undefined if each record is a unit
+ * @param visit receives a unit's row indices, at least one, which are valid only during the call
+ * @throws AlthingError `data.no_person` if the job protects persons and the records are not grouped by person
+ */
+export function forEachUnit(
+	records: UnitRows,
+	person: PersonBounds | undefined,
+	samplingRate: number,
+	visit: (rows: Int32Array) => void,
+): void {
+	if (person === undefined) {
+		const sample = samplingRate < 1 ? sampleRecords(records, samplingRate) : undefined;
+		const row = new Int32Array(1);
+		for (let i = 0; i < (sample?.length ?? records.rows); i++) {
+			row[0] = sample?.[i] ?? i;
+			visit(row);
+		}
+		return;
+	}
+	const { personStarts } = records;
+	if (personStarts === undefined) throw noPerson();
+	const persons = personCount(records);
+	const sample =
+		samplingRate < 1 ? sampleExamples({ ...records, columns: [], labelNames: [] }, samplingRate) : undefined;
+	for (let i = 0; i < (sample?.length ?? persons); i++)
+		visit(drawRows(personStarts, sample?.[i] ?? i, person.rowsPerPerson));
+}
