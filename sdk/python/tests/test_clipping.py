@@ -5,11 +5,13 @@ import warnings
 from unittest import mock
 
 import numpy
+from althing_node.persons import Persons
 
 try:
     import torch
-    from althing_node.torch.batches import Batches
+    from althing_node.torch.batches import Batches, PersonBatches
     from althing_node.torch.clipping import ClippedSum, RecordsMix, totals_for
+    from althing_node.torch.persons import ClippedMeans
     from torch import nn
     from torch.nn import functional
     from torch.utils.checkpoint import checkpoint
@@ -20,6 +22,8 @@ except ImportError:
     nn = None
 
 RECORDS = 9
+# Two persons with two rows, one with one row, and one with four.
+OWNERS = [0, 1, 3, 0, 3, 2, 1, 3, 3]
 
 
 class Module(nn.Module if nn else object):
@@ -168,7 +172,32 @@ class TestClipping(unittest.TestCase):
         for place, total in enumerate(totals):
             expected = sum(gradients[place].double() * min(1, norm / own) for gradients, own in zip(each, norms))
             self.assertLess((total - expected).norm().item(), 1e-5 * norm)
+        self.assert_means_as_one_by_one(clipped, batches, each)
         return clipped
+
+    def assert_means_as_one_by_one(self, clipped, batches, each):
+        """With three of a person's rows, in shared passes and in passes of their own, clipped as a whole and by parameter."""
+        persons = Persons(OWNERS, RECORDS)
+        persons.begin(3, is_steady=False)
+        # Reuses what `clipped` has found out about the model, which takes far longer than the sums.
+        by_person = object.__new__(ClippedMeans)
+        vars(by_person).update(vars(clipped), _person_batches=PersonBatches(batches, persons))
+        everyone, places = numpy.arange(len(persons)), range(len(each[0]))
+        means = [[torch.stack([each[row][place] for row in persons.rows_of(one)]).double().mean(0) for place in places] for one in everyone[:, None]]
+        squares = numpy.array([[one.square().sum().item() for one in mean] for mean in means])
+        for size, groups in [(256, [0] * len(places)), (2, [place % 2 for place in places])]:
+            norms = numpy.sqrt(squares @ numpy.eye(max(groups) + 1)[groups])
+            limits = numpy.median(norms, 0)
+            totals = totals_for(each[0])
+            with mock.patch.object(by_person, "_mean_alone", wraps=by_person._mean_alone) as alone:
+                within = by_person.add(everyone, size, groups, limits.tolist(), totals)
+            # A fault in a shared pass would otherwise hide behind the fallback.
+            self.assertEqual(alone.call_count, len(persons) if clipped._most == 1 else int(size == 2))
+            self.assertEqual(within, (norms <= limits).all(1).sum())
+            for place, (total, group) in enumerate(zip(totals, groups)):
+                expected = sum(mean[place] * min(1, limits[group] / own[group]) for mean, own in zip(means, norms))
+                self.assertLess((total - expected).norm().item(), 1e-5 * numpy.linalg.norm(limits))
+        self.assertEqual(batches.failed.indices, set())
 
     def test_sums_are_those_of_one_record_at_a_time(self):
         for name, model, inputs in layers():

@@ -6,6 +6,7 @@ from unittest import mock
 import numpy
 from althing_node import sklearn
 from althing_node.dense import DenseModel
+from althing_node.persons import Persons
 
 try:
     import pandas
@@ -46,6 +47,20 @@ class TestDense(unittest.TestCase):
             expected = sum(one * min(1, 0.7 / max(norm, 1e-9)) for one, norm in zip(each, norms))
             numpy.testing.assert_allclose(total, expected, atol=1e-9)
             self.assertEqual(within, sum(norm <= 0.7 for norm in norms))
+
+    def test_clips_the_mean_gradient_of_a_persons_drawn_rows(self):
+        inputs, values = records()
+        persons = Persons(numpy.sqrt(ALL).astype(int), 60)
+        persons.begin(6, is_steady=False)
+        by_row, by_person = (DenseModel(inputs, (values > 0)[:, None], "logistic", hidden=[3], seed=1, persons=one) for one in (None, persons))
+        everyone = ALL[: len(persons)]
+        drawn = [persons.rows_of(one) for one in everyone[:, None]]
+        means = [numpy.mean([by_row.gradient_sum(row) for row in rows[:, None]], 0) for rows in drawn]
+        norm = numpy.median([numpy.linalg.norm(one) for one in means])
+        total, within = by_person.clipped_sum(everyone, norm)
+        numpy.testing.assert_allclose(total, sum(one * min(1, norm / numpy.linalg.norm(one)) for one in means), atol=1e-12)
+        self.assertEqual(within, len(persons) // 2)
+        numpy.testing.assert_allclose(by_person.evaluate(everyone, 0.7), sum(numpy.array(by_row.evaluate(rows, 0.7)) / len(rows) for rows in drawn))
 
     def test_gradients_are_those_of_the_loss(self):
         for model in models():
@@ -142,6 +157,19 @@ class TestSklearn(unittest.TestCase):
         groups = numpy.array([f"patient {place // 5}" for place in ALL])
         self.fitted(linear_model.LogisticRegression(), inputs, values > 0, classes=[False, True], groups=groups)
         self.assertEqual(len(set(self.digests)), 12)
+
+    def test_takes_persons_from_a_column_that_is_no_feature(self):
+        inputs, values = records()
+        frame = pandas.DataFrame(inputs, columns=list("abcd")).assign(patient=ALL // 5)
+        options = {"classes": [False, True], "persons": "patient"}
+        fitted = self.fitted(linear_model.LogisticRegression(), frame, values > 0, **options)
+        self.assertEqual(self.digests.digests, Persons(range(12), 12).digests)
+        self.assertEqual(fitted.feature_names_in_.tolist(), list("abcd"))
+        self.assertGreater(fitted.score(frame[list("abcd")], values > 0), 0.9)
+        missing = frame.assign(patient=pandas.array([None, *ALL[1:]], "Int64"))
+        for X, more, reason in [(frame, {"groups": ALL}, "not both"), (inputs, {}, "no column"), (missing, {}, "index 0 has no person ID")]:
+            with self.assertRaisesRegex(ValueError, reason):
+                self.fitted(linear_model.LogisticRegression(), X, values > 0, **options, **more)
 
     def test_says_what_is_wrong_and_quotes_no_value(self):
         inputs, values = records()

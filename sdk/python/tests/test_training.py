@@ -5,6 +5,8 @@ import unittest
 import warnings
 
 import numpy
+from althing_node.answers import Answers
+from althing_node.persons import Persons
 from althing_node.trainer import INCOMPLETE
 
 try:
@@ -44,6 +46,36 @@ class TestTraining(unittest.TestCase):
             trained.write(values)
         numpy.testing.assert_array_equal(trained.read(), values)
         self.assertEqual(model[1].weight[1, 2].item(), 23)
+
+    def test_a_person_adds_the_mean_over_their_rows(self):
+        model, persons = nn.Linear(6, 2), Persons([0] * 7 + [1] * 3 + [2, 3], 12)
+        by_row = TorchModel(model, data(), losses)
+        rows = [persons.rows_of(one) for one in ALL[:4, None]]
+        gradient = sum(by_row.gradient_sum(own) / len(own) for own in rows)
+        metrics = sum(numpy.array(by_row.evaluate(own, 0.7)) / len(own) for own in rows)
+        for batch in (1, 4, 256):
+            by_person = TorchModel(model, data(), losses, persons=persons, batch=batch)
+            numpy.testing.assert_allclose(by_person.gradient_sum(ALL[:4]), gradient, atol=1e-6)
+            numpy.testing.assert_allclose(by_person.clipped_sum(ALL[:4], 1e9)[0], gradient, atol=1e-6)
+            numpy.testing.assert_allclose(by_person.evaluate(ALL[:4], 0.7), metrics, atol=1e-6)
+        seen = []
+        own_loop = TorchModel(model, data(), losses, persons=persons, epoch=lambda model, loader: seen.extend(len(y) for _, y in loader))
+        own_loop.update(ALL[:4], 1, 256, 0.1)
+        self.assertEqual(seen, [12])
+
+    def test_a_person_with_a_failing_row_counts_as_zero_and_is_logged_by_row(self):
+        records, persons = data(), Persons(ALL // 3, 12)
+        records.tensors[1][7] = 99
+        trained = TorchModel(nn.Linear(6, 2), records, losses, persons=persons)
+        answers, others = Answers(trained, persons), ALL[:4][persons.first_rows != 6]
+        for facts in ({"kind": "clippedSum", "norm": 0.1}, {"kind": "gradientSum"}):
+            with self.assertLogs("althing_node") as logs:
+                said, with_failing = Answers(trained, persons).answer(facts, {"parameters": trained.read(), "records": ALL[:4]})
+            self.assertRegex(logs.output[0], "1 of 4 persons failed .* index 6 ")
+            self.assertEqual(said["failed"], 1)
+            trained.failed._reported.clear()
+            without = answers.answer(facts, {"parameters": trained.read(), "records": others})[1]
+            numpy.testing.assert_allclose(with_failing["values"], without["values"], atol=1e-6)
 
     def test_sums_do_not_depend_on_how_many_records_are_worked_on_at_once(self):
         model = nn.Sequential(nn.Linear(6, 4), nn.Tanh(), nn.Linear(4, 2))

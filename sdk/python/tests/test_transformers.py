@@ -47,6 +47,24 @@ class TestTransformers(unittest.TestCase):
         with mock.patch.object(althing, "serve", lambda name, model, digests, directory, shapes: work(model, digests)):
             return althing.train("notes", trainer, **options)
 
+    def test_groups_texts_by_a_column(self):
+        model = BertForSequenceClassification(BertConfig(hidden_dropout_prob=0, attention_probs_dropout_prob=0, **SMALL))
+        trainer = self.trainer(model, lambda text: text[0] % 2)
+        for row, record in enumerate(trainer.train_dataset):
+            record["patient"] = f"P{row // 5}"
+
+        def work(by_person, persons):
+            self.assertEqual(sorted(persons.counts_of(numpy.arange(len(persons)))), [2, 5, 5])
+            each = [by_person.gradient_sum(one).copy() for one in numpy.arange(3)[:, None]]
+            expected = sum(one * 1e-3 / numpy.linalg.norm(one) for one in each)
+            numpy.testing.assert_allclose(by_person.clipped_sum(numpy.arange(3), 1e-3)[0], expected, atol=1e-8)
+            # Twelve rows in batches of four.
+            self.assertEqual(by_person.update(numpy.arange(3), 1, 4, 0.01), 3)
+
+        self.served(trainer, work, persons="patient")
+        with self.assertRaisesRegex(ValueError, 'no column "ward"'):
+            self.served(trainer, work, persons="ward")
+
     def test_finds_the_loss_of_each_record(self):
         torch.manual_seed(1)
         models = [

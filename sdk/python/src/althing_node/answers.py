@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Callable
 import numpy
 
 from .isolation import FailedRecords, NotFinite, computable, describe
+from .persons import Persons
 
 if TYPE_CHECKING:
     from .trainer import Model
@@ -22,10 +23,13 @@ class Answers:
 
     A model that isolates failing records itself has a `FailedRecords` as its attribute `failed`. One that keeps state
     between calls has a context manager `stateless`, which undoes it.
+
+    Args:
+        persons: if the model's records are persons, the object from which it takes their rows.
     """
 
-    def __init__(self, model: Model):
-        self._model = model
+    def __init__(self, model: Model, persons: Persons | None = None):
+        self._model, self._persons = model, persons
         self._size = sum(math.prod(shape) for _, shape in model.layout)
         own = getattr(model, "failed", None)
         self._isolates = isinstance(own, FailedRecords)
@@ -66,6 +70,8 @@ class Answers:
             del parameters
         # Sums that are compared must not differ by chance, such as dropout.
         getattr(model, "steady", lambda on: None)(facts.get("steady", False))
+        if self._persons is not None:
+            self._persons.begin(facts.get("rowsPerPerson"), is_steady=facts.get("steady", False))
         # Unclipped work, as for a personal model or `trainer check`, must leave no state that later clipped sums depend on.
         is_protected = facts.get("private") or facts.get("steady")
         stateless = getattr(model, "stateless", contextlib.nullcontext) if is_protected else contextlib.nullcontext
@@ -85,7 +91,7 @@ class Answers:
                 parts = list(self._failed.bisect(records, lambda part: _finite(model.evaluate(part, facts["bound"]))))
                 said = {"lossSum": sum(float(loss) for loss, _ in parts), "correct": sum(float(right) for _, right in parts)}
         error = self._failed.first_error
-        failed = self._failed.report(len(records))
+        failed = self._failed.report(len(records), None if self._persons is None else self._persons.first_rows)
         if failed < len(records):
             self._working.add(kind)
         elif error is not None and kind in ("gradientSum", "update") and kind not in self._working and not facts.get("private"):

@@ -10,6 +10,8 @@ from typing import Any, Callable, Iterator, Literal, Sequence
 
 import numpy
 
+from .persons import Persons
+
 Loss = Literal["softmax", "logistic", "hinge", "squared_hinge", "squared"]
 Activation = Literal["identity", "logistic", "tanh", "relu"]
 
@@ -41,6 +43,7 @@ class DenseModel:
         loss: a joint loss over all classes, an independent loss per output, or a regression loss.
         hidden: widths of the hidden layers.
         owners: each row's zero-based record index, if records have several rows. A record's loss is their sum.
+        persons: in place of `owners`, makes each record a person, whose loss is the mean over the drawn rows.
         seed: seeds the initial weights of a network with hidden layers.
     """
 
@@ -55,6 +58,7 @@ class DenseModel:
         hidden: Sequence[int] = (),
         activation: Activation = "relu",
         owners: numpy.ndarray | None = None,
+        persons: Persons | None = None,
         seed: int | None = None,
     ):
         inputs = inputs.astype(float, copy=False)
@@ -75,6 +79,7 @@ class DenseModel:
         self.layout: Sequence[tuple[str, Sequence[int]]] = [
             (name, list(one.shape)) for pair, *both in zip(names, self.weights, self.biases) for name, one in zip(pair, both)
         ]
+        self._persons = persons
         self._order, self._starts = None, None
         if owners is not None:
             self._order = numpy.argsort(owners, kind="stable")
@@ -134,12 +139,17 @@ class DenseModel:
         else:
             right = (scores.argmax(1) == targets.argmax(1)).astype(float)
         owners = numpy.repeat(numpy.arange(len(lengths)), lengths)
-        losses = numpy.bincount(owners, _losses(self._loss, scores, targets), len(lengths))
+        of_rows = _losses(self._loss, scores, targets)
+        if self._persons is not None:
+            of_rows = _bounded(of_rows, bound) * self._persons.shares_of(rows)
+        losses = numpy.bincount(owners, of_rows, len(lengths))
         rights = numpy.bincount(owners, numpy.nan_to_num(right), len(lengths)) / numpy.maximum(lengths, 1)
-        return float(numpy.clip(numpy.nan_to_num(losses, nan=bound), 0, bound).sum()), float(rights.sum())
+        return float(_bounded(losses, bound).sum()), float(rights.sum())
 
     def _rows(self, records: numpy.ndarray) -> tuple[numpy.ndarray, numpy.ndarray]:
         """The records' rows, one record's after the other's, and how many each has."""
+        if self._persons is not None:
+            return self._persons.rows_of(records), self._persons.counts_of(records)
         if self._order is None or self._starts is None:
             return records, numpy.ones(len(records), int)
         starts, ends = self._starts[records], self._starts[records + 1]
@@ -159,6 +169,8 @@ class DenseModel:
         """What went into each layer, and the loss's gradient by what came out of it."""
         *given, scores = self._scores(self._inputs[rows])
         returned = [_errors(self._loss, scores, self._targets[rows])]
+        if self._persons is not None:
+            returned[0] = returned[0] * self._persons.shares_of(rows)[:, None]
         for inputs, weights in zip(given[:0:-1], self.weights[:0:-1]):
             returned.append((returned[-1] @ weights.T) * _SLOPES[self._activation](inputs))
         return given, returned[::-1]
@@ -170,7 +182,7 @@ class DenseModel:
         ends = numpy.cumsum(lengths)
         for place, (inputs, errors) in enumerate(zip(given, returned)):
             of_rows = ((self._squares[rows] if place == 0 else (inputs**2).sum(1)) + 1) * (errors**2).sum(1)
-            if self._order is None:
+            if self._order is None and self._persons is None:
                 yield of_rows
             else:
                 parts = [slice(end - length, end) for end, length in zip(ends, lengths)]
@@ -188,6 +200,10 @@ def _summed(given: Sequence[Any], returned: Sequence[numpy.ndarray]) -> numpy.nd
 
 def _factors(norms: numpy.ndarray, norm: float) -> numpy.ndarray:
     return numpy.minimum(1, norm / numpy.maximum(norms, 1e-30))
+
+
+def _bounded(losses: numpy.ndarray, bound: float) -> numpy.ndarray:
+    return numpy.clip(numpy.nan_to_num(losses, nan=bound), 0, bound)
 
 
 def _margins(scores: numpy.ndarray, targets: numpy.ndarray) -> tuple[numpy.ndarray, numpy.ndarray]:

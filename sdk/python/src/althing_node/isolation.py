@@ -72,10 +72,13 @@ class FailedRecords:
     def clear(self) -> None:
         self.indices, self.first_error = set(), None
 
-    def report(self, requested: int) -> int:
+    def report(self, requested: int, first_rows: numpy.ndarray | None = None) -> int:
         """Logs the failures among `requested` records, forgets them, and returns their number.
 
         A record is logged once; a request in which every record failed is logged each time.
+
+        Args:
+            first_rows: if the records are persons, the row by which the log names each.
         """
         count, new = len(self.indices), sorted(self.indices - self._reported)
         if self.first_error is not None and count >= requested:
@@ -86,8 +89,9 @@ class FailedRecords:
                 describe(self.first_error),
             )
         elif self.first_error is not None and new:
-            listed = ", ".join(map(str, new[:LISTED_RECORDS])) + (", ..." if len(new) > LISTED_RECORDS else "")
-            _log.warning("%d of %d records failed and count as zero: index %s (%s).", count, requested, listed, describe(self.first_error))
+            unit, by, indices = ("records", "index", new) if first_rows is None else ("persons", "first row at index", first_rows[new].tolist())
+            listed = ", ".join(map(str, indices[:LISTED_RECORDS])) + (", ..." if len(new) > LISTED_RECORDS else "")
+            _log.warning("%d of %d %s failed and count as zero: %s %s (%s).", count, requested, unit, by, listed, describe(self.first_error))
         self._reported.update(new)
         self.clear()
         return count

@@ -8,6 +8,7 @@ from typing import Any, Sequence
 import numpy
 
 from .dense import DenseModel, Loss
+from .persons import persons_in
 from .trainer import digest, serve
 
 CLASSIFIERS = ("LogisticRegression", "SGDClassifier", "LinearSVC", "MLPClassifier")
@@ -31,6 +32,7 @@ def train(
     *,
     classes: Sequence[Any] | None = None,
     bounds: tuple[float, float] | None = None,
+    persons: Any = None,
     groups: Any = None,
     directory: str | os.PathLike[str] | None = None,
 ) -> Any:
@@ -45,17 +47,25 @@ def train(
         classes: for classifiers, the public list of classes, in the same order at every organization and in the
             schema. A class may have no local records.
         bounds: for regressors, the label's public bounds, as in the schema.
-        groups: the person that each row belongs to, such as a patient ID. Epsilon then protects all rows of a
-            person together.
+        persons: the ID of each row's person, or the name of the column of X that holds it, which is then not a feature.
+            Epsilon protects all rows of a person together. The schema must name a `person`.
+        groups: the record that each row belongs to, for jobs with `privacy.unit: record`. Epsilon protects a whole group,
+            whose loss is the sum over its rows. The node does not know that groups are persons, so prefer `persons`.
 
     Raises:
         TypeError: the estimator is not a linear model or MLP. Trees, for example, cannot be averaged.
-        ValueError: `classes` or `bounds` is missing or does not match the labels, or X has text or missing values.
+        ValueError: `classes` or `bounds` is missing or does not match the labels, X has text or missing values, or a
+            person ID is missing or invalid.
         AlthingError: the node refused this process. The message says what to do.
     """
     kind = type(estimator).__name__
     if kind not in CLASSIFIERS and kind not in REGRESSORS:
         raise TypeError(_refusal(kind))
+    if persons is not None and groups is not None:
+        raise ValueError("Pass `persons` or `groups`, not both.")
+    grouped = persons_in(X, persons)
+    if isinstance(persons, str) and hasattr(X, "drop"):
+        X = X.drop(columns=persons)
     inputs, labels = _numbers(X), numpy.asarray(y)
     if labels.shape != (inputs.shape[0],):
         raise ValueError(f"y must have one value for each of the {inputs.shape[0]} rows of X.")
@@ -72,8 +82,8 @@ def train(
         scale, middle, known = (largest - least) / 2, (largest + least) / 2, None
         targets = ((numpy.clip(labels.astype(float), least, largest) - middle) / scale)[:, None]
     owners = None if groups is None else numpy.unique(numpy.asarray(groups), return_inverse=True)[1].ravel()
-    model = DenseModel(inputs, targets, _loss_of(estimator, targets.shape[1]), owners=owners, **_network_of(estimator))
-    serve(name, model, _digests(inputs, labels, owners), directory)
+    model = DenseModel(inputs, targets, _loss_of(estimator, targets.shape[1]), owners=owners, persons=grouped, **_network_of(estimator))
+    serve(name, model, _digests(inputs, labels, owners) if grouped is None else grouped, directory)
     model.weights[-1], model.biases[-1] = model.weights[-1] * scale, model.biases[-1] * scale + middle
     if known is not None:
         # scikit-learn sorts classes.

@@ -22,6 +22,7 @@ import numpy
 from .answers import Answers, Arrays, Facts
 from .connection import AlthingError, SocketConnection, refusal
 from .models import read_safetensors
+from .persons import Persons
 
 PROTOCOL = 1
 # In the `shapes` of `serve`: the record may differ from others with its digest in any way.
@@ -45,6 +46,9 @@ class Model(Protocol):
     If a method raises, or returns a clipped sum or evaluation that is not finite, it is called again on halves of
     the records until the failing ones are found. Those count as zero. Methods must therefore keep no state between
     calls.
+
+    If `serve` is given `Persons`, each record is a person, whose gradient, loss and accuracy are the means over
+    `persons.rows_of(...)`. The mean gradient is clipped once.
 
     Two more attributes are optional:
     - `clipped_sum_by_layer(records, norms)`, for jobs with `clipping: per_layer`, returns only the sum, with each
@@ -92,7 +96,7 @@ def digest(*parts: bytes) -> bytes:
 def serve(
     name: str,
     model: Model,
-    digests: Sequence[bytes],
+    digests: Sequence[bytes] | Persons,
     directory: str | os.PathLike[str] | None = None,
     *,
     shapes: Sequence[int] | None = None,
@@ -103,7 +107,8 @@ def serve(
 
     Args:
         name: the trainer's name, as given to `althing trainer add`.
-        digests: one per record, computed by :func:`digest` over everything that the model reads from it.
+        digests: one per record, computed by :func:`digest` over everything that the model reads from it. Pass
+            `Persons` instead to make the person the unit of privacy.
         directory: the node's data directory. Defaults to `ALTHING_DATA_DIR` or `~/.althing`.
         shapes: needed only if records with equal digests may differ. For each record, a 32-bit hash of what its
             digest omits, or `INCOMPLETE` if that is unknown. The train/test split treats records as interchangeable
@@ -114,7 +119,8 @@ def serve(
             was not running at startup (`node.unreachable`).
         Exception: the model's error, if it fails to evaluate every record tested before attaching.
     """
-    records = numpy.frombuffer(b"".join(digests), numpy.dtype("<u4"))
+    persons = digests if isinstance(digests, Persons) else None
+    records = numpy.frombuffer(b"".join(digests.digests if isinstance(digests, Persons) else digests), numpy.dtype("<u4"))
     layers = {key.rpartition(".")[0] for key, _ in model.layout}
     said = {
         "protocol": PROTOCOL,
@@ -122,13 +128,16 @@ def serve(
         "base": model.base,
         "layers": len(layers) == 1 or hasattr(model, "clipped_sum_by_layer"),
     }
+    # Nodes of earlier releases refuse this key, and accept trainers without it.
+    if persons is not None:
+        said["unit"] = "person"
     if getattr(model, "former_base", model.base) != model.base:
         said["formerBase"] = model.former_base
     # Jobs may start from these, and not from any that were trained on the records since.
     brought = {"digests": records, "parameters": numpy.array(model.read())}
     if shapes is not None:
         brought["shapes"] = numpy.array(shapes, numpy.uint32)
-    answers = Answers(model)
+    answers = Answers(model, persons)
     if (unclipped := answers.try_out(len(digests))) is not None:
         said["unclipped"] = unclipped
     # Jobs that this process has worked for: a node that was started again does not know.

@@ -23,6 +23,7 @@ from transformers.models.auto.modeling_auto import MODEL_FOR_CAUSAL_LM_MAPPING_N
 from transformers.trainer_utils import TrainOutput
 
 from .isolation import computable
+from .persons import Persons, persons_in
 from .torch.batches import moved
 from .torch.digests import record_hashes
 from .torch.training import TorchModel
@@ -42,18 +43,21 @@ def train(
     name: str,
     trainer: Trainer,
     *,
+    persons: Any = None,
     losses: Measure | None = None,
     correct: Measure | None = None,
     directory: str | os.PathLike[str] | None = None,
 ) -> TrainOutput:
     """Waits for a job that names this trainer, trains its rounds, and leaves the trained model in `trainer`.
 
-    Epsilon protects one item of the training data. A `fedavg` job without record-level privacy runs
+    Without `persons`, epsilon protects one item of the training data. A `fedavg` job without record-level privacy runs
     `trainer.train()` in each round, with the trainer's optimizer and callbacks and the job's learning rate, epochs
     and batch size. In all other jobs, the node requests gradient sums and takes the optimizer steps.
 
     Args:
         name: the trainer's name, as given to `althing trainer add`.
+        persons: the name of the training data's column with each item's person ID, or the IDs themselves. Epsilon then
+            protects all items of a person together. The schema must name a `person`.
         losses: `losses(model, batch)` returns one loss per record. Defaults to the model's own loss for sequence
             and token classification, regression and language modeling.
         correct: `correct(model, batch)` returns each record's accuracy. Defaults to the accuracy of the predicted
@@ -66,27 +70,32 @@ def train(
     Raises:
         AlthingError: the node refused this process. The message says what to do.
         TypeError: a per-record loss cannot be derived from the trainer's loss. Pass `losses`.
+        ValueError: a person ID is missing or invalid.
     """
     started = time.monotonic()
-    model = _TrainerModel(trainer, losses, correct)
-    digests, shapes = record_hashes(model.records)
+    grouped = persons_in(trainer.train_dataset, persons)
+    model = _TrainerModel(trainer, losses, correct, grouped)
+    digests, shapes = record_hashes(model.records) if grouped is None else (grouped, None)
     serve(name, model, digests, directory, shapes=shapes)
     return model.finish(time.monotonic() - started)
 
 
 class _TrainerModel(TorchModel):
-    def __init__(self, trainer: Any, losses: Measure | None, correct: Measure | None):
+    def __init__(self, trainer: Any, losses: Measure | None, correct: Measure | None, persons: Persons | None):
         # As the trainer reads its own data: columns that the model does not take are gone, texts are padded.
         loader = trainer.get_train_dataloader()
         self.records: Any = loader.dataset
         collate = loader.collate_fn
+        if persons is not None and len(self.records) != len(trainer.train_dataset):
+            raise ValueError("The trainer's data loader does not read `train_dataset` item by item, so `persons` cannot be matched to it.")
+        trial = self.records if persons is None else Subset(self.records, persons.first_rows.tolist())
         heads = _Heads(trainer)
         if losses is None:
 
             def single(index: int) -> Batch:
-                return moved(collate([self.records[index]]), next(trainer.model.parameters()).device)
+                return moved(collate([trial[index]]), next(trainer.model.parameters()).device)
 
-            tried = computable(len(self.records), CHECKED_RECORDS, lambda part: heads.own_loss(single(int(part[0]))))
+            tried = computable(len(trial), CHECKED_RECORDS, lambda part: heads.own_loss(single(int(part[0]))))
             heads.require_own_loss([single(index) for index in tried])
             correct = correct or heads.correct
         self._trainer, self._steps = trainer, 0
@@ -96,6 +105,7 @@ class _TrainerModel(TorchModel):
             trainer.model,
             self.records,
             losses or heads.losses,
+            persons=persons,
             correct=correct,
             batch=trainer.args.train_batch_size,
             collate=collate,
@@ -118,7 +128,7 @@ class _TrainerModel(TorchModel):
         args, everything = trainer.args, trainer.train_dataset
         _set_learning_rate(trainer, learning_rate)
         try:
-            _use(trainer, _for_round(args, epochs, batch, learning_rate), Subset(everything, records.tolist()))
+            _use(trainer, _for_round(args, epochs, batch, learning_rate), Subset(everything, self._items_of(records).tolist()))
             steps = trainer.train().global_step
         finally:
             _use(trainer, args, everything)

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import contextlib
 import copy
+import itertools
 import random
 from typing import Any, Callable, Iterator, MutableMapping, Sequence, TypeVar
 
 import numpy
 import torch
-from torch.utils.data import Dataset, TensorDataset
+from torch.utils.data import Dataset, Subset, TensorDataset
 from torch.utils.data.dataloader import default_collate
 
 from ..isolation import FailedRecords
+from ..persons import Persons
+from .gradients import wide
 
 Collate = Callable[[list[Any]], Any]
 T = TypeVar("T")
@@ -35,8 +38,16 @@ class Batches:
         self.may_pad = collate is not None
         self.is_steady = False
         """Whether an item is the same each time, also where the data set draws, as for cropped images."""
+        self.failed = self.failures()
+
+    def failures(self) -> FailedRecords:
+        """Returns an empty list of failing records."""
         # After a failed assertion a GPU computes nothing more, and all later records would count as zero.
-        self.failed = FailedRecords(lambda: torch.ones(1, device=device).sum().item())
+        return FailedRecords(lambda: torch.ones(1, device=self._device).sum().item())
+
+    def subset(self, numbers: numpy.ndarray) -> Batches:
+        """Returns the batches of only these records."""
+        return Batches(Subset(self._records, numbers.tolist()), self._collate if self.may_pad else None, self._device)
 
     def items(self, numbers: Sequence[int]) -> list[Any]:
         if self.is_steady:
@@ -64,10 +75,11 @@ class Batches:
             items = items[:1]
         return items if len(items) > 1 else items * 2
 
-    def map(self, numbers: numpy.ndarray, size: int, compute: Callable[[numpy.ndarray, Any], T]) -> Iterator[T]:
+    def map(self, numbers: numpy.ndarray, size: int, compute: Callable[[numpy.ndarray, Any], T], failed: FailedRecords | None = None) -> Iterator[T]:
         """Yields `compute(numbers, batch)` for batches of at most `size` records.
 
-        A batch that cannot be read, collated or computed is halved. A record that fails alone is added to `failed`.
+        A batch that cannot be read, collated or computed is halved. A record that fails alone is added to `failed`,
+        which defaults to the attribute.
         """
         for chosen in in_parts(numbers, size):
             # Items that do not fit into one batch, such as different numbers of images, are not read again for each half.
@@ -86,7 +98,50 @@ class Batches:
                     read.pop(number, None)
                 return compute(part, batch)
 
-            yield from self.failed.bisect(chosen, of_part)
+            yield from (failed or self.failed).bisect(chosen, of_part)
+
+
+RowSums = Callable[[numpy.ndarray, Any], Sequence["torch.Tensor | None"]]
+"""From the indices and the batch of some rows to sums over these rows. None stands for zero."""
+
+
+class PersonBatches:
+    """Reads batches of the rows that a request has drawn for its persons. In `rows.failed`, an index is a person."""
+
+    def __init__(self, rows: Batches, persons: Persons):
+        self.rows, self.persons = rows, persons
+
+    def map(self, persons: numpy.ndarray, size: int, compute: RowSums) -> Iterator[list[torch.Tensor | None]]:
+        """Yields `sum_of` for disjoint groups that cover all persons, except those with a failing row."""
+        for chosen in in_parts(persons, size):
+            yield from self.rows.failed.bisect(chosen, lambda part: self.sum_of(part, size, compute))
+
+    def sum_of(self, persons: numpy.ndarray, size: int, compute: RowSums) -> list[torch.Tensor | None]:
+        """Adds up `compute` over batches of at most `size` of the persons' rows, in at least single precision.
+
+        Raises:
+            Exception: the error of a row that fails alone.
+        """
+        failed = self.rows.failures()
+        totals: list[torch.Tensor | None] = []
+        for sums in self.rows.map(self.persons.rows_of(persons), size, compute, failed):
+            if failed.first_error is not None:
+                break
+            totals = [_added(total, one) for total, one in itertools.zip_longest(totals, sums)]
+        if failed.first_error is not None:
+            raise failed.first_error
+        return totals
+
+    def shares_of(self, rows: numpy.ndarray, like: torch.Tensor) -> torch.Tensor:
+        """Returns each row's weight in the mean over its person's rows, to multiply `like` with."""
+        return torch.from_numpy(self.persons.shares_of(rows)).to(wide(like))
+
+
+def _added(total: torch.Tensor | None, one: torch.Tensor | None) -> torch.Tensor | None:
+    if one is None:
+        return total
+    dense = wide(one.to_dense() if one.is_sparse else one)
+    return dense if total is None else total + dense
 
 
 def steady_items(records: Any, numbers: Sequence[int]) -> Iterator[Any]:

@@ -18,6 +18,8 @@ from .state import ModelState, is_dense, same
 from .watching import NotSeparable, Places, WatchedPass
 
 Losses = Callable[[nn.Module, Any], Tensor]
+Settled = dict[int, tuple[Tensor, Sum]]
+"""The records' gradients by parameter index, as `settle` returns them."""
 # Records that are tried out at the start.
 TRIED = 5
 # A model is refused by the majority of three groups of records, so that no single unusual record decides it.
@@ -95,17 +97,13 @@ class ClippedSum:
         def compute(numbers: numpy.ndarray, batch: Any) -> tuple[numpy.ndarray, numpy.ndarray, list[tuple[int, Tensor]]]:
             """Which records are within the limits, which are to be computed alone, and the sum if there are none of those."""
             try:
-                (norms, without_floor), sums = self._clip(batch, len(numbers), groups, limits)
+                norms, sums = self._clip(batch, len(numbers), groups, limits)
             except NotSeparable:
                 return numpy.zeros(0), numpy.ones(len(numbers), bool), []
-            allowed = torch.tensor(limits, dtype=norms.dtype)[:, None]
-            # The floor for terms that cancel exists only in a batch. If it scaled a record, that record's part would depend
-            # on whether another one makes the batch fall apart.
-            is_floored = norms > torch.maximum(allowed, without_floor * (1 + NEGLIGIBLE))
-            suspect = (is_floored | ~(norms <= MAX_NORM)).any(0).numpy()
+            is_within, suspect = judged(norms, limits)
             if len(numbers) == 1 and suspect.any():
                 raise NotFinite()
-            return (norms <= allowed).all(0).numpy(), suspect, sums
+            return is_within, suspect, sums
 
         within = 0
         pending = [(records, min(size, self._most))]
@@ -116,15 +114,17 @@ class ClippedSum:
                     pending += [(numbers[~suspect], len(numbers)), (numbers[suspect], 1)]
                     continue
                 within += int(is_within.sum())
-                _add_to(totals, sums)
+                add_to(totals, sums)
         return within
 
     def _clip(self, batch: Any, records: int, groups: Sequence[int], limits: Sequence[float]) -> tuple[Tensor, list[tuple[int, Tensor]]]:
+        return self._clip_settled(self._gradients(batch, records)[1], records, groups, limits)
+
+    def _clip_settled(self, found: Settled, records: int, groups: Sequence[int], limits: Sequence[float]) -> tuple[Tensor, list[tuple[int, Tensor]]]:
         """Norms before clipping, and the clipped sums by parameter index. No sums if a norm is not finite.
 
         The norms are [2, groups, records]: with the floor for terms that cancel, and without it.
         """
-        found = self._gradients(batch, records)[1]
         norms = torch.zeros(2, len(limits), records, dtype=torch.float64)
         for group in range(len(limits)):
             squares = [square for place, (square, _) in found.items() if groups[place] == group]
@@ -143,14 +143,14 @@ class ClippedSum:
             raise NotFinite()
         return norms, sums
 
-    def _gradients(self, batch: Any, records: int) -> tuple[Tensor, dict[int, tuple[Tensor, Sum]]]:
+    def _gradients(self, batch: Any, records: int) -> tuple[Tensor, Settled]:
         """The records' losses, and their gradients by parameter index. The model keeps nothing of the batch."""
         try:
             return self._alone(batch) if records == 1 else self._together(batch, records)
         finally:
             self._state.restore()
 
-    def _alone(self, batch: Any) -> tuple[Tensor, dict[int, tuple[Tensor, Sum]]]:
+    def _alone(self, batch: Any) -> tuple[Tensor, Settled]:
         """Of a single record: the whole gradient is its own."""
         losses = self._losses_of(batch, 1)
         if not losses.requires_grad:
@@ -159,12 +159,17 @@ class ClippedSum:
         dense = {place: one.to_dense() if one.is_sparse else one for place, one in enumerate(gradients) if one is not None}
         return losses.detach(), {place: settle([Whole(one[None])]) for place, one in dense.items()}
 
-    def _together(self, batch: Any, records: int) -> tuple[Tensor, dict[int, tuple[Tensor, Sum]]]:
+    def _together(self, batch: Any, records: int) -> tuple[Tensor, Settled]:
+        losses, found = self._watched(batch, records)
+        return losses, {place: settled_parts(found.pop(place)) for place in list(found)}
+
+    def _watched(self, batch: Any, records: int) -> tuple[Tensor, dict[int, list[tuple[int | None, Gradients]]]]:
+        """The records' losses, and their gradients from each use of each parameter, by parameter index."""
         units = [self._model.get_submodule(name) for name in self._units]
         with WatchedPass(self._model, records, self._places, units) as watched:
             losses = self._losses_of(batch, records)
         found = watched.gradients(losses)
-        return losses.detach(), {place: _settled(found.pop(one)) for place, one in enumerate(self._parameters) if one in found}
+        return losses.detach(), {place: found.pop(one) for place, one in enumerate(self._parameters) if one in found}
 
     def _losses_of(self, batch: Any, records: int) -> Tensor:
         return one_loss_each(self._losses, self._model, batch, records)
@@ -326,11 +331,11 @@ class ClippedSum:
         norm = 1e-6
         totals = totals_for(self._parameters)
         groups = [0] * len(totals)
-        _add_to(totals, self._clip(self._batches.join(items), len(items), groups, [norm])[1])
+        add_to(totals, self._clip(self._batches.join(items), len(items), groups, [norm])[1])
         for one in totals:
             one.neg_()
         for item in items:
-            _add_to(totals, self._clip(self._batches.join([item]), 1, groups, [norm])[1])
+            add_to(totals, self._clip(self._batches.join([item]), 1, groups, [norm])[1])
         distance = torch.stack([one.norm() for one in totals]).norm()
         return bool(distance <= ROUNDING * norm)
 
@@ -392,6 +397,20 @@ def one_loss_each(losses: Losses, model: nn.Module, batch: Any, records: int) ->
     return found.flatten()
 
 
+def judged(both_norms: Tensor, limits: Sequence[float]) -> tuple[numpy.ndarray, numpy.ndarray]:
+    """Returns which records are within all limits, and which must be computed alone.
+
+    Args:
+        both_norms: [2, groups, records], with the floor for terms that cancel and without it.
+    """
+    norms, without_floor = both_norms
+    allowed = torch.tensor(limits, dtype=norms.dtype)[:, None]
+    # The floor exists only in a batch. If it scaled a record, that record's part would depend on whether another one
+    # makes the batch fall apart.
+    is_floored = norms > torch.maximum(allowed, without_floor * (1 + NEGLIGIBLE))
+    return (norms <= allowed).all(0).numpy(), (is_floored | ~(norms <= MAX_NORM)).any(0).numpy()
+
+
 def _refuse_by_majority(reasons: Iterator[str | None]) -> None:
     """Takes one reason or None for each group of records, and reads no more than it needs.
 
@@ -407,7 +426,7 @@ def _refuse_by_majority(reasons: Iterator[str | None]) -> None:
         raise RecordsMix(next(reason for reason in votes if reason is not None))
 
 
-def _add_to(totals: Sequence[Tensor], sums: list[tuple[int, Tensor]]) -> None:
+def add_to(totals: Sequence[Tensor], sums: list[tuple[int, Tensor]]) -> None:
     """Empties `sums`, which are as large as the model."""
     while sums:
         place, added = sums.pop()
@@ -434,7 +453,7 @@ def totals_for(parameters: Sequence[Tensor]) -> list[Tensor]:
     return [part.view(one.shape) for part, one in zip(torch.split(whole, [one.numel() for one in parameters]), parameters)]
 
 
-def _settled(parts: Sequence[tuple[int | None, Gradients]]) -> tuple[Tensor, Sum]:
+def settled_parts(parts: Sequence[tuple[int | None, Gradients]]) -> tuple[Tensor, Sum]:
     """Of a parameter of which uses took all rows, or each its own."""
     by_rows: dict[int | None, list[Gradients]] = {}
     for first, part in parts:

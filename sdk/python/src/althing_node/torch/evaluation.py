@@ -9,7 +9,7 @@ import torch
 from torch import Tensor, nn
 
 from ..isolation import computable
-from .batches import Batches
+from .batches import Batches, PersonBatches
 from .clipping import TRIED, Losses, one_loss_each
 from .independence import ROUNDING, differing, is_independent, is_independent_in_samples, off_zero, rounding_of
 from .state import ModelState
@@ -67,6 +67,19 @@ class Evaluation:
             for losses, shares in self._batches.map(records, size if self._is_batched else 1, lambda part, batch: self._figures(batch, len(part), state)):
                 loss += losses.nan_to_num(bound).clamp(0, bound).sum().item()
                 correct += shares.sum().item()
+        return loss, correct
+
+    def means(self, batches: PersonBatches, persons: numpy.ndarray, bound: float, size: int) -> tuple[float, float]:
+        """Like `sums`, but each person adds the means over their rows."""
+        state = ModelState(self._model, self._written)
+
+        def weighted(rows: numpy.ndarray, batch: Any) -> list[Tensor]:
+            losses, shares = self._figures(batch, len(rows), state)
+            return [torch.stack([losses.nan_to_num(bound).clamp(0, bound), shares]) @ batches.shares_of(rows, losses)]
+
+        with torch.no_grad():
+            parts = [sums for sums, in batches.map(persons, size if self._is_batched else 1, weighted) if sums is not None]
+        loss, correct = sum(parts, torch.zeros(2, dtype=torch.float64)).tolist()
         return loss, correct
 
     def _figures(self, batch: Any, records: int, state: ModelState) -> Tensor:

@@ -75,14 +75,28 @@ def settle(parts: Sequence[Gradients]) -> tuple[Tensor, Sum]:
     return _of_both(_joined(outers), table)
 
 
+def folded(part: Gradients, count: int) -> Gradients:
+    """The sums of the gradients of every `count` consecutive records, whose steps become the steps of one record."""
+
+    def fold(values: Tensor) -> Tensor:
+        return values.unflatten(0, (-1, count)).flatten(1, 2)
+
+    if isinstance(part, Outer):
+        return Outer(fold(part.left), fold(part.right))
+    if isinstance(part, Rows):
+        return Rows(fold(part.numbers), fold(part.values), part.count)
+    return Whole(wide(part.values).unflatten(0, (-1, count)).sum(1))
+
+
 def _widened(part: Gradients) -> Gradients:
     """From half precision to float32: where sums are rounded to so few digits, a record moves them by more than its part."""
     if isinstance(part, Outer):
-        return Outer(_wide(part.left), _wide(part.right))
-    return Rows(part.numbers, _wide(part.values), part.count) if isinstance(part, Rows) else Whole(_wide(part.values))
+        return Outer(wide(part.left), wide(part.right))
+    return Rows(part.numbers, wide(part.values), part.count) if isinstance(part, Rows) else Whole(wide(part.values))
 
 
-def _wide(values: Tensor) -> Tensor:
+def wide(values: Tensor) -> Tensor:
+    """In at least single precision."""
     return values.to(torch.promote_types(values.dtype, torch.float32))
 
 

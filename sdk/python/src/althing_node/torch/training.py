@@ -15,12 +15,14 @@ from torch import nn
 from torch.utils.data import DataLoader, Dataset, Subset
 
 from ..isolation import computable
+from ..persons import Persons, persons_in
 from ..trainer import serve
-from .batches import Batches, Collate, in_parts
+from .batches import Batches, Collate, PersonBatches, in_parts
 from .clipping import ClippedSum, Losses, one_loss_each, totals_for
 from .digests import bytes_of, record_hashes
 from .evaluation import Evaluation
 from .independence import RecordsMix
+from .persons import ClippedMeans
 from .spectral import SpectralNorms
 from .state import ModelState, is_dense
 
@@ -36,6 +38,7 @@ def train(
     records: Dataset[Any],
     losses: Losses,
     *,
+    persons: Any = None,
     epoch: Callable[[nn.Module, Iterable[Any]], None] | None = None,
     correct: Callable[[nn.Module, Any], torch.Tensor] | None = None,
     batch: int = RECORDS_AT_ONCE,
@@ -47,9 +50,10 @@ def train(
     Args:
         name: the trainer's name, as given to `althing trainer add`.
         model: the model, already on its training device. Batches are moved there.
-        records: a sized dataset. Epsilon protects one item, which may hold all images of a patient, even if their
-            number varies.
+        records: a sized dataset. Without `persons`, epsilon protects one item.
         losses: `losses(model, batch)` returns one loss per record. Batches are collated as by a `DataLoader`.
+        persons: the ID of each item's person, or the name of the column that holds it. Epsilon then protects all items
+            of a person together. The schema must name a `person`.
         epoch: `epoch(model, loader)`, your own training loop for `fedavg` jobs without record-level privacy.
             Defaults to plain gradient steps.
         correct: `correct(model, batch)` returns each record's accuracy from 0 to 1. Several values for one record
@@ -63,11 +67,13 @@ def train(
     Raises:
         AlthingError: the node refused this process. The message says what to do.
         TypeError: `losses` does not return one loss per record.
+        ValueError: a person ID is missing or invalid.
         Exception: the error from the dataset, the model, `losses` or `correct`, if it fails for every record tested
             before attaching. Otherwise, a failing record counts as zero and is logged.
     """
-    trained = TorchModel(model, records, losses, epoch=epoch, correct=correct, batch=batch, collate=collate)
-    digests, shapes = record_hashes(records)
+    grouped = persons_in(records, persons)
+    trained = TorchModel(model, records, losses, persons=grouped, epoch=epoch, correct=correct, batch=batch, collate=collate)
+    digests, shapes = record_hashes(records) if grouped is None else (grouped, None)
     serve(name, trained, digests, directory, shapes=shapes)
     return model
 
@@ -81,6 +87,7 @@ class TorchModel:
         records: Dataset[Any],
         losses: Losses,
         *,
+        persons: Persons | None = None,
         epoch: Callable[[nn.Module, Iterable[Any]], None] | None = None,
         correct: Callable[[nn.Module, Any], torch.Tensor] | None = None,
         batch: int = RECORDS_AT_ONCE,
@@ -96,6 +103,7 @@ class TorchModel:
         self._device = self._parameters[0].device
         self._sums = _Sums(self._parameters)
         self._batches_of = Batches(records, collate, self._device)
+        self._person_batches = None if persons is None else PersonBatches(self._batches_of, persons)
         self.failed = self._batches_of.failed
         # Of a model that trains, layers that do not: normalization with what it has learned before.
         self._still = [layer for layer in model.modules() if model.training and not layer.training]
@@ -104,12 +112,16 @@ class TorchModel:
         # Whether it can be trained in private is said before anybody waits; and PyTorch has loaded what it needs.
         self.unclipped: str | None = None
         """Why the model is for jobs without record-level privacy."""
-        count = len(self._records)  # type: ignore[arg-type]
+        trial = self._batches_of if persons is None else self._batches_of.subset(persons.first_rows)
+        count = len(self._records if persons is None else persons)  # type: ignore[arg-type]
         written: list[torch.Tensor] = []
         # Initial parameters are sent without noise, so the trial records must leave no trace in them.
         initial = ModelState(model, self._parameters)
         try:
-            self._clipped = ClippedSum(model, losses, self._batches_of, count)
+            if self._person_batches is None:
+                self._clipped = ClippedSum(model, losses, trial, count)
+            else:
+                self._clipped = ClippedMeans(model, losses, trial, self._person_batches)
             written = self._clipped.written
         except RecordsMix as error:
             self.unclipped = f"{error}"
@@ -118,8 +130,8 @@ class TorchModel:
         if self.unclipped is not None:
             # Which clipping would have found out: a record twice tells a mean from losses of their own.
             with torch.no_grad():
-                computable(count, 1, lambda part: one_loss_each(losses, model, self._batches_of.of(part.repeat(2)), 2))
-        self._evaluation = Evaluation(model, losses, correct, self._batches_of, count, written, self.unclipped is not None)
+                computable(count, 1, lambda part: one_loss_each(losses, model, trial.of(part.repeat(2)), 2))
+        self._evaluation = Evaluation(model, losses, correct, trial, count, written, self.unclipped is not None)
         initial.restore()
         self._set_mode(training=True)
         self._frozen_written = [one for one in written if not one.requires_grad]
@@ -183,6 +195,8 @@ class TorchModel:
 
     def update(self, records: numpy.ndarray, epochs: int, batch: int, learning_rate: float) -> int:
         self._set_mode(training=True)
+        if self._epoch is not None:
+            records = self._items_of(records)
         for _ in range(epochs if len(records) > 0 else 0):
             if self._epoch is None:
                 self._descend(numpy.random.default_rng().permutation(records), batch, learning_rate)
@@ -192,16 +206,25 @@ class TorchModel:
 
     def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float]:
         self._set_mode(training=False)
-        return self._evaluation.sums(records, bound, self._batch)
+        if self._person_batches is None:
+            return self._evaluation.sums(records, bound, self._batch)
+        return self._evaluation.means(self._person_batches, records, bound, self._batch)
+
+    def _items_of(self, records: numpy.ndarray) -> numpy.ndarray:
+        """The dataset's indices for the node's records, which may be persons."""
+        return records if self._person_batches is None else self._person_batches.persons.rows_of(records)
 
     def _gradients(self, records: numpy.ndarray, size: int) -> Iterator[Sequence[torch.Tensor | None]]:
-        """Sums of the losses' gradients, batch by batch, without failing records."""
+        """Sums of the losses' gradients, batch by batch, without failing records. A person's loss is the mean over their rows."""
+        by_person = self._person_batches
 
         def compute(numbers: numpy.ndarray, batch: Any) -> Sequence[torch.Tensor | None]:
             losses = one_loss_each(self._losses, self._model, batch, len(numbers))
+            if by_person is not None:
+                losses = losses * by_person.shares_of(numbers, losses)
             return torch.autograd.grad(losses.sum(), self._parameters, allow_unused=True)
 
-        return self._batches_of.map(records, size, compute)
+        return (by_person or self._batches_of).map(records, size, compute)
 
     def _descend(self, records: numpy.ndarray, size: int, learning_rate: float) -> None:
         for chosen in in_parts(records, size):
