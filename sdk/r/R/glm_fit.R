@@ -9,6 +9,7 @@
 #' @param model From [glm_model()].
 #' @param data A data frame with this organization's records, one per row. The node recognizes records by all
 #'   columns in their order: keep both for all models of the same records, so that they share one privacy budget.
+#'   If the model has a `person`, the node recognizes persons by their IDs alone.
 #' @param job From [glm_job()]: submitted as soon as this process has attached. Only one organization passes it, once
 #'   the others are waiting.
 #' @param directory The node's data directory; `ALTHING_DATA_DIR` or `~/.althing` by default.
@@ -63,12 +64,13 @@ register <- function(node, name, model, records) {
   known <- tryCatch(node$data$show(name = name), data.not_found = function(error) NULL)
   if (!is.null(known)) {
     label <- as.character(unlist(known$records$label[names(description$label)]))
-    isSame <- known$rows == records && identical(label, as.character(unlist(description$label)))
+    isSame <- known$rows == records && identical(label, as.character(unlist(description$label))) &&
+      identical(known$records[["person"]], model$person)
     if (known$path != path || isSame) return(invisible())
     node$data$remove(name = name)
   }
   node$data$add(name = name, path = path, description = description)
-  message("Registered ", records, " records as dataset ", name, ".")
+  message("Registered ", records, if (is.null(model$person)) " records" else " persons", " as dataset ", name, ".")
 }
 
 #' The fit of a finished job

@@ -18,13 +18,14 @@ loss_unit <- function(model) {
 unscaled <- function(model, coefficients) unit_of(model) * drop(model$scaling %*% coefficients)
 
 # The scaled columns `x`, for each record the factors of its gradient and Hessian, its loss and its accuracy, and the
-# sums of MEAN_TOTALS.
+# sums of MEAN_TOTALS. `owners` and `shares` are those of the design (glm_persons.R).
 gradient_terms <- function(model, design, coefficients) {
   unit <- unit_of(model)
   terms <- likelihood_at(model, design, predictors_of(design, unscaled(model, coefficients)))
   distances <- abs(design$response - terms$means)
   isBinomial <- model$family$family == "binomial"
   list(
+    owners = design$owners, shares = design$shares,
     x = design$x %*% model$scaling, errors = -terms$scores * unit / loss_unit(model),
     curvatures = terms$weights * unit^2 / loss_unit(model),
     totals = c(0, sum(terms$pearson), sum(terms$deviances)) / loss_unit(model),
@@ -34,8 +35,19 @@ gradient_terms <- function(model, design, coefficients) {
   )
 }
 
+summed_gradients <- function(terms) drop(crossprod(terms$x, terms$errors * shares_of(terms)))
+
+# Terms with one record for each person, whose gradient is the mean over the person's rows.
+mean_gradients <- function(terms) {
+  means <- person_means(terms, terms$x * terms$errors)
+  isFinite <- is.finite(rowSums(means))
+  means[!isFinite, ] <- 0
+  list(x = means, errors = ifelse(isFinite, 1, NaN))
+}
+
 # `values`, the sum of the clipped gradients, and how many were `within` the norm or have `failed`.
 clipped_gradients <- function(terms, norm) {
+  if (!is.null(terms$owners)) terms <- mean_gradients(terms)
   norms <- abs(terms$errors) * sqrt(rowSums(terms$x^2))
   isFinite <- is.finite(norms)
   clipped <- ifelse(isFinite, terms$errors * pmin(1, norm / pmax(norms, 1e-30)), 0)
@@ -86,6 +98,6 @@ gradient_result <- function(model, tensors, about) {
 }
 
 bounded_metrics <- function(terms, bound) {
-  bounded <- function(values, max, missing) sum(ifelse(is.na(values), missing, clamp(values, 0, max)))
+  bounded <- function(values, max, missing) sum(ifelse(is.na(values), missing, clamp(values, 0, max)) * shares_of(terms))
   list(lossSum = bounded(terms$losses, bound, bound), correct = bounded(terms$accuracies, 1, 0))
 }

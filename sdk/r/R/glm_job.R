@@ -14,13 +14,22 @@
 #'
 #' @param name The name of both the trainer and the dataset, at every organization.
 #' @param model From [glm_model()].
-#' @param epsilon,delta The job's privacy loss for each record.
+#' @param epsilon,delta The job's privacy loss for each record, or for each person if the model has a `person`.
 #' @param records With `epsilon`: about how many records all organizations have together, from public knowledge. An
-#'   organization with more records than this refuses the job. A number that is much too large adds noise.
+#'   organization with more records than this refuses the job. A number that is much too large adds noise. If the model
+#'   has a `person`, count persons.
+#' @param rows_per_person With `epsilon` and a `person`: the maximum number of a person's rows that a round draws and
+#'   averages. The default is 1024, the largest value. More rows add no noise.
+#' @param sites_per_person With `epsilon` and a `person`: the maximum number of organizations that hold rows of the same
+#'   person. The guarantee assumes it. The default is 1.
 #' @return A job for [althing_train()] or `node$job$submit(spec = ...)`. It has 25 rounds, or 40 with `epsilon`. A private
 #'   fit needs all 40, and gains little from more.
 #' @export
-glm_job <- function(name, model, epsilon = NULL, records = NULL, delta = 1e-6) {
+glm_job <- function(name, model, epsilon = NULL, records = NULL, delta = 1e-6, rows_per_person = NULL,
+                    sites_per_person = NULL) {
+  if (!is.null(c(rows_per_person, sites_per_person)) && (is.null(epsilon) || is.null(model$person))) {
+    stop("`rows_per_person` and `sites_per_person` require `epsilon` and a model with `person`.")
+  }
   job <- list(
     name = name, technique = "federated_learning", data = list(set = name),
     model = list(kind = "trainer", name = name),
@@ -40,5 +49,8 @@ glm_job <- function(name, model, epsilon = NULL, records = NULL, delta = 1e-6) {
   job$training$rounds <- SUM_ROWS
   job$training$expectedBatch <- records
   job$privacy <- list(mechanism = "distributed_gaussian", epsilon = epsilon, delta = delta, samplingRate = 1, clippingNorm = 1)
+  if (is.null(model$person)) return(job)
+  job$privacy[c("unit", "rowsPerPerson")] <- list("person", rows_per_person %||% MAX_ROWS_PER_PERSON)
+  job$privacy$sitesPerPerson <- sites_per_person
   job
 }

@@ -119,5 +119,11 @@ print_notes <- function(fit) {
       "Transform such a column, with log() for example."
     )
   }
-  for (note in c(singular, weighting, cautions_of(fit))) cat("", strwrap(note), sep = "\n")
+  for (note in c(singular, weighting, person_note(fit), cautions_of(fit))) cat("", strwrap(note), sep = "\n")
+}
+
+person_note <- function(fit) {
+  if (is.null(fit$model$person)) return(NULL)
+  if (is.null(fit$null_space)) return("Each person has the same weight in this fit, whatever their number of rows.")
+  "As in glm(), each row has its own weight, and the standard errors assume that a person's rows are independent."
 }

@@ -28,6 +28,8 @@ LINKS <- list(
 #'   binomial model has two, and is 1 for the second; without levels it has to be 0 or 1, or logical.
 #' @param weights Prior weights, as a one-sided formula: `~ hours`.
 #' @param contrasts As for `glm`. The default is `contr.treatment` for every variable, regardless of `options()`.
+#' @param person The column with each row's person ID, as a one-sided formula: `~ patient_id`. Epsilon then protects all
+#'   rows of a person together, and a private fit gives each person the same weight. IDs are whole numbers or strings.
 #' @return A model for [althing_train()].
 #' @examples
 #' glm_model(died ~ age * ward + log1p(lactate), binomial(),
@@ -35,11 +37,12 @@ LINKS <- list(
 #'   levels = list(ward = c("medicine", "surgery")))
 #' @export
 glm_model <- function(formula, family = stats::gaussian(), bounds = list(), levels = list(), weights = NULL,
-                      contrasts = NULL) {
+                      contrasts = NULL, person = NULL) {
   family <- checked_family(family)
   response <- response_of(formula)
   if (family$family == "binomial" && is.null(levels[[response]])) levels[[response]] <- c("0", "1")
   variables <- unique(c(all.vars(formula), all.vars(weights)))
+  person <- person_column(person, variables)
   require_described(variables, bounds, levels)
   if (family$family == "binomial" && (!is.name(formula[[2]]) || length(levels[[response]]) != 2)) {
     stop("The response of a binomial model must have two levels. The model predicts the second.")
@@ -49,6 +52,7 @@ glm_model <- function(formula, family = stats::gaussian(), bounds = list(), leve
     bounds = lapply(bounds[intersect(variables, names(bounds))], as.numeric),
     levels = lapply(levels[intersect(variables, names(levels))], as.character)
   )
+  model$person <- person
   public <- public_points(model)
   frame <- stats::model.frame(formula, public, na.action = stats::na.pass)
   model$terms <- stats::terms(frame)
@@ -228,6 +232,7 @@ print.althing_glm_model <- function(x, ...) {
   cat(x$family$family, " model with link ", x$family$link, ": ", deparse1(x$formula), "\n", sep = "")
   for (name in names(x$bounds)) cat("  ", name, ": ", x$bounds[[name]][1], " to ", x$bounds[[name]][2], "\n", sep = "")
   for (name in names(x$levels)) cat("  ", name, ": ", toString(x$levels[[name]]), "\n", sep = "")
+  if (!is.null(x$person)) cat("  ", x$person, ": the person\n", sep = "")
   invisible(x)
 }
 
@@ -246,5 +251,5 @@ glm_description <- function(name, model) {
   } else {
     list(kind = "number", column = model$response, bounds = model$response_bounds)
   }
-  list(name = name, label = label, features = list(heldBy = "trainer"))
+  c(list(name = name, label = label, features = list(heldBy = "trainer")), person = model$person)
 }

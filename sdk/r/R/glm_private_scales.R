@@ -8,10 +8,10 @@ first_window <- function(model) {
   list(centres = colMeans(model$ranges), radii = pmax(apply(model$ranges, 2, diff) / 2, .Machine$double.xmin))
 }
 
-# Sums of twice as many values as there are columns. A record's have an L2 norm of at most one.
+# Sums of twice as many values as there are columns. Those of a record or person have an L2 norm of at most one.
 window_statistics <- function(model, window, design) {
   values <- clamp((t(cbind(design$x, level_of(model, design))) - window$centres) / window$radii, -1, 1)
-  c(rowSums(values), rowSums(2 * values^2 - 1)) / sqrt(2 * nrow(values))
+  unname(colSums(person_means(design, t(rbind(values, 2 * values^2 - 1))))) / sqrt(2 * nrow(values))
 }
 
 # The window with what was seen in it: `means`, and in units of the window `variances` and their noise, `errors`.

@@ -1,5 +1,6 @@
 # What records add to a round of a private fit. Privacy rests on one property of this file: a record adds a vector of L2
 # norm at most one, which depends on that record and on the state alone. The state follows from released sums (glm_sums.R).
+# A person adds one such vector too. Its score is the clipped mean score, and its other parts are means of bounded values.
 
 # The sum of the records' rows.
 private_statistics <- function(model, state, design) {
@@ -10,16 +11,17 @@ private_statistics <- function(model, state, design) {
     fit_statistics(model, state, design, kind)
   }
   bounds <- TOTAL_BOUNDS[[kind]]
-  totals <- c(records = nrow(design$x), vapply(found$totals, function(values) sum(clamp(values, -1, 1), na.rm = TRUE), 0))
+  totals <- c(records = count_units(design), vapply(found$totals, function(values) sum(clamp(values, -1, 1), na.rm = TRUE), 0))
   row_of(ncol(design$x), bounds * totals[names(bounds)], body_bound(kind) * found$body)
 }
 
-# `totals`, each with a value for each record, and the sum `body`.
+# `totals`, each with a value for each record or person, and the sum `body`.
 fit_statistics <- function(model, state, design, kind) {
   terms <- likelihood_at(model, design, predictors_of(design, state$coefficients))
   scatters <- scatters_of(model, design, terms) / state$scatter
+  bounded_means <- function(values) person_means(design, clamp(values, -1, 1))
   if (kind == "weight") {
-    logs <- function(ratios) ifelse(design$weights > 0, log(ratios) / LOG_RANGE, 0)
+    logs <- function(ratios) bounded_means(ifelse(design$weights > 0, log(ratios) / LOG_RANGE, 0))
     return(list(totals = list(weight = logs(terms$weights / state$weight), scatter = logs(scatters))))
   }
   z <- design$x %*% state$basis
@@ -29,12 +31,12 @@ fit_statistics <- function(model, state, design, kind) {
   weights <- pmin(1, state$score_bound / (leverages * reaches), state$information_bound / leverages^2)
   if (kind == "information") {
     scaled <- clipped_rows(z * sqrt(weights * terms$weights / state$information_bound))
-    return(list(body = triangle_of(crossprod(scaled))))
+    return(list(body = triangle_of(crossprod(scaled * sqrt(shares_of(design))))))
   }
-  scores <- weights * terms$scores / score_unit(state)
+  scores <- person_means(design, z * (weights * terms$scores / score_unit(state)))
   list(
-    totals = list(scatter = scatters / 1.5 - 1, cut = abs(scores) * lengths > 1 + 1e-9),
-    body = colSums(clipped_rows(z * scores))
+    totals = list(scatter = bounded_means(scatters / 1.5 - 1), cut = sqrt(rowSums(scores^2)) > 1 + 1e-9),
+    body = colSums(clipped_rows(scores))
   )
 }
 

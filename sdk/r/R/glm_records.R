@@ -1,6 +1,8 @@
 # An organization's usable records: `design` (see design_of), `digests`, and `counts` of the records that are left out
-# (`incomplete`), have a value beyond its bounds (`clamped`), or have a prior weight of zero (`weightless`).
+# (`incomplete`), have a value beyond its bounds (`clamped`), or have a prior weight of zero (`weightless`). If the model
+# has a person, `digests` and `person_rows` are those of the persons with a usable row.
 usable_records <- function(model, data) {
+  ids <- if (!is.null(model$person)) person_ids(data, model$person)
   known <- described(model, data)
   complete <- stats::complete.cases(known)
   if (!all(complete)) {
@@ -31,7 +33,9 @@ usable_records <- function(model, data) {
   counts <- c(
     incomplete = nrow(data) - length(rows), clamped = count_clamped(model, used), weightless = sum(design$weights == 0)
   )
-  list(design = design, digests = record_digests(used), counts = counts)
+  if (is.null(ids)) return(list(design = design, digests = record_digests(used), counts = counts))
+  persons <- grouped_by_person(ids[rows])
+  list(design = design, digests = persons$digests, person_rows = persons$rows, counts = counts)
 }
 
 # The number of records with a value beyond its bounds. Tells the local user which variables these are.
@@ -68,8 +72,11 @@ record_digests <- function(data) {
     isNumber <- is.numeric(column) || inherits(column, c("POSIXt", "Date"))
     if (isNumber) sprintf("%.17g", as.numeric(column)) else enc2utf8(as.character(column))
   })
-  whole <- do.call(paste, c(unname(texts), sep = "\x1f"))
-  hexadecimal <- matrix(as.integer(charToRaw(paste(unclass(openssl::sha256(whole)), collapse = ""))), 2)
+  bytes_of_hashes(unclass(openssl::sha256(do.call(paste, c(unname(texts), sep = "\x1f")))))
+}
+
+bytes_of_hashes <- function(hashes) {
+  hexadecimal <- matrix(as.integer(charToRaw(paste(hashes, collapse = ""))), 2)
   digits <- hexadecimal - 48L - 39L * (hexadecimal > 57L)
   as.raw(16L * digits[1, ] + digits[2, ])
 }

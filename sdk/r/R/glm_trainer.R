@@ -9,7 +9,12 @@ glm_trainer <- function(model, data, version = GLM_VERSION) {
   tensors <- tensors_of(model, start_of(model, version))
   exact_state <- replayer(model, exact_start, exact_advance)
   private_state <- replayer(model, private_start, private_advance)
-  summed <- function(chosen, tell, part) in_pieces(chosen, tell, function(piece) part(rows_of(records$design, piece)))
+  sampler <- if (!is.null(model$person)) person_sampler(records$design, records$person_rows)
+  request <- list(max_rows = Inf, isSteady = FALSE)
+  design_for <- function(chosen) {
+    if (is.null(sampler)) rows_of(records$design, chosen) else sampler(chosen, request$max_rows, request$isSteady)
+  }
+  summed <- function(chosen, tell, part) in_pieces(chosen, tell, function(piece) part(design_for(piece)))
   terms_of <- function(design) gradient_terms(model, design, tensors$coefficients)
   # The node wants a value for each parameter.
   padded <- function(sum, skipped = 0) {
@@ -20,10 +25,15 @@ glm_trainer <- function(model, data, version = GLM_VERSION) {
   # The last row is never complete: the node adds all further sums to it.
   complete_rows <- function() min(filled_rows(tensors$sums), SUM_ROWS - 1)
   appended <- function(row) padded(list(values = row), sum(lengths(tensors)) - (SUM_ROWS - complete_rows()) * length(row))
+  gradient_sum <- function(chosen, tell) {
+    padded(summed(chosen, tell, function(design) list(values = summed_gradients(terms_of(design)))))
+  }
   list(
     layout = layout_of(model, version),
     digests = records$digests,
+    unit = if (!is.null(sampler)) "person",
     base = base_of(model, version),
+    begin = function(max_rows, isSteady) request <<- list(max_rows = max_rows, isSteady = isSteady),
     read = function() unlist(tensors, use.names = FALSE),
     write = function(parameters) tensors <<- tensors_of(model, parameters),
     exact_sum = function(chosen, norm, tell) {
@@ -39,10 +49,10 @@ glm_trainer <- function(model, data, version = GLM_VERSION) {
     clipped_gradients = function(chosen, norm, tell) {
       padded(summed(chosen, tell, function(design) clipped_gradients(terms_of(design), norm)))
     },
-    gradient_sum = function(chosen, tell) {
-      padded(summed(chosen, tell, function(design) list(values = with(terms_of(design), crossprod(x, errors)))))
-    },
+    gradient_sum = gradient_sum,
     newton_sum = function(chosen, tell) {
+      # The node divides by the number of persons, from which the degrees of freedom of a Newton fit do not follow.
+      if (!is.null(sampler)) return(gradient_sum(chosen, tell))
       sum <- summed(chosen, tell, function(design) list(values = newton_sum(terms_of(design), tensors)))
       padded(list(values = with_organization(sum$values)))
     },
@@ -50,8 +60,7 @@ glm_trainer <- function(model, data, version = GLM_VERSION) {
       for (epoch in seq_len(epochs)) {
         order <- chosen[sample.int(length(chosen))]
         for (piece in split(order, (seq_along(order) - 1) %/% batch)) {
-          terms <- terms_of(rows_of(records$design, piece))
-          step <- learning_rate / length(piece) * drop(crossprod(terms$x, terms$errors))
+          step <- learning_rate / length(piece) * summed_gradients(terms_of(design_for(piece)))
           tensors$coefficients <<- tensors$coefficients - step
           tell()
         }
@@ -93,7 +102,7 @@ public_text <- function(model, version = GLM_VERSION) {
     deparse1(model$weights), by_name(model$bounds), by_name(model$levels), lapply(model$contrasts, deparse1),
     rownames(model$scaling)
   )
-  as.character(jsonlite::toJSON(said, auto_unbox = TRUE, digits = NA, null = "null"))
+  as.character(jsonlite::toJSON(c(said, model$person), auto_unbox = TRUE, digits = NA, null = "null"))
 }
 
 by_name <- function(list) list[sort(as.character(names(list)))]

@@ -19,6 +19,7 @@ INTERRUPTIONS <- c("node.unreachable", "trainer.not_attached", "trainer.bad_toke
 #   without noise, update(records, epochs, batch, learning_rate, tell) and evaluate(records, bound, tell); for jobs with
 #   the optimizer `append`, clipped_sum(records, norm, tell) and exact_sum(records, norm, tell). They call `tell` at least
 #   once a minute: R does one thing at a time, and the node takes a process that is silent for dead.
+#   A trainer whose records are persons also has `unit = "person"` and begin(max_rows, isSteady), which starts a request.
 # attached: called once the node knows this process.
 # connect: finds the node anew after each interruption.
 serve <- function(name, trainer, attached = function() NULL, connect = function() trainer_wire(name, NULL)) {
@@ -29,6 +30,7 @@ serve <- function(name, trainer, attached = function() NULL, connect = function(
   # A layer is what the names of its tensors have in common up to the last dot. Only one can be clipped by itself.
   isOneLayer <- length(unique(sub("\\.?[^.]*$", "", names(trainer$layout)))) == 1
   said <- list(protocol = PROTOCOL, layout = unname(layout), base = trainer$base, layers = isOneLayer)
+  said$unit <- trainer$unit
   attach <- function() {
     node <<- connect()
     say(node, "attach", pack(c(said, list(jobs = I(jobs))), brought))
@@ -85,6 +87,7 @@ answered <- function(trainer, question, node) {
 answer_to <- function(trainer, question, tell) {
   facts <- question$facts
   trainer$write(question$arrays$parameters)
+  if (!is.null(trainer$unit)) trainer$begin(facts$rowsPerPerson %||% Inf, isTRUE(facts$steady))
   # R counts from one.
   records <- question$arrays$records + 1
   of_sum <- function(sum) list(facts = sum[names(sum) != "values"], arrays = sum["values"])

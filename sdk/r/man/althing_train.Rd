@@ -12,7 +12,8 @@ althing_train(name, model, data, job = NULL, directory = NULL)
 \item{model}{From \code{\link[=glm_model]{glm_model()}}.}
 
 \item{data}{A data frame with this organization's records, one per row. The node recognizes records by all
-columns in their order: keep both for all models of the same records, so that they share one privacy budget.}
+columns in their order: keep both for all models of the same records, so that they share one privacy budget.
+If the model has a \code{person}, the node recognizes persons by their IDs alone.}
 
 \item{job}{From \code{\link[=glm_job]{glm_job()}}: submitted as soon as this process has attached. Only one organization passes it, once
 the others are waiting.}

@@ -4,17 +4,32 @@
 \alias{glm_job}
 \title{A job that fits a generalized linear model}
 \usage{
-glm_job(name, model, epsilon = NULL, records = NULL, delta = 1e-06)
+glm_job(
+  name,
+  model,
+  epsilon = NULL,
+  records = NULL,
+  delta = 1e-06,
+  rows_per_person = NULL,
+  sites_per_person = NULL
+)
 }
 \arguments{
 \item{name}{The name of both the trainer and the dataset, at every organization.}
 
 \item{model}{From \code{\link[=glm_model]{glm_model()}}.}
 
-\item{epsilon, delta}{The job's privacy loss for each record.}
+\item{epsilon, delta}{The job's privacy loss for each record, or for each person if the model has a \code{person}.}
 
 \item{records}{With \code{epsilon}: about how many records all organizations have together, from public knowledge. An
-organization with more records than this refuses the job. A number that is much too large adds noise.}
+organization with more records than this refuses the job. A number that is much too large adds noise. If the model
+has a \code{person}, count persons.}
+
+\item{rows_per_person}{With \code{epsilon} and a \code{person}: the maximum number of a person's rows that a round draws and
+averages. The default is 1024, the largest value. More rows add no noise.}
+
+\item{sites_per_person}{With \code{epsilon} and a \code{person}: the maximum number of organizations that hold rows of the same
+person. The guarantee assumes it. The default is 1.}
 }
 \value{
 A job for \code{\link[=althing_train]{althing_train()}} or \code{node$job$submit(spec = ...)}. It has 25 rounds, or 40 with \code{epsilon}. A private

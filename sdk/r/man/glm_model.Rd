@@ -10,7 +10,8 @@ glm_model(
   bounds = list(),
   levels = list(),
   weights = NULL,
-  contrasts = NULL
+  contrasts = NULL,
+  person = NULL
 )
 }
 \arguments{
@@ -28,6 +29,9 @@ binomial model has two, and is 1 for the second; without levels it has to be 0 o
 \item{weights}{Prior weights, as a one-sided formula: \code{~ hours}.}
 
 \item{contrasts}{As for \code{glm}. The default is \code{contr.treatment} for every variable, regardless of \code{options()}.}
+
+\item{person}{The column with each row's person ID, as a one-sided formula: \code{~ patient_id}. Epsilon then protects all
+rows of a person together, and a private fit gives each person the same weight. IDs are whole numbers or strings.}
 }
 \value{
 A model for \code{\link[=althing_train]{althing_train()}}.
