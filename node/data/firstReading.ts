@@ -7,7 +7,13 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { SplitKind } from "../../src/data/split/split.ts";
 import { type DataSummary, withWarnings } from "../../src/data/survey/recordSurvey.ts";
 import type { HeldSurvey } from "../trainers/attachedJobs.ts";
-import { type HeldSplit, heldSplitOf, LEGACY_HELD_SPLIT } from "../trainers/heldRecords.ts";
+import {
+	type HeldSplit,
+	type HeldUnit,
+	heldSplitName,
+	heldSplitOf,
+	heldUnitOf,
+} from "../trainers/heldRecords.ts";
 import { type Sketch, sketchOfDigests } from "./overlap/sketch.ts";
 import type { RegisteredDataset } from "./registered.ts";
 import type { StreamSettings } from "./sources/location.ts";
@@ -50,7 +56,11 @@ interface TableReading extends ReadingContext {
 
 interface HeldReading extends ReadingContext {
 	readonly jobs: {
-		survey(trainer: string, split: HeldSplit): Promise<HeldSurvey & { readonly digests?: Uint32Array }>;
+		survey(
+			trainer: string,
+			split: HeldSplit,
+			unit: HeldUnit,
+		): Promise<HeldSurvey & { readonly digests?: Uint32Array }>;
 	};
 }
 
@@ -105,21 +115,18 @@ export async function readTable(
 }
 
 /**
- * Asks a trainer for the number and the digests of its records.
- * @throws AlthingError `trainer.away`, `trainer.not_found`
+ * Asks a trainer for the number and the digests of its records, which are persons if the schema names a person.
+ * @throws AlthingError `trainer.away`, `trainer.not_found`, `trainer.other_unit`
  */
 export async function readHeld(
 	unread: UnreadDataset,
 	trainer: string,
 	{ registered, sketchKey, jobs }: HeldReading,
 ): Promise<ReadDataset> {
+	const unit = heldUnitOf(unread.description);
 	const splitLike = async (earlier: RegisteredDataset | undefined) => {
-		const isLegacy = earlier?.split === LEGACY_HELD_SPLIT;
-		const chosen = {
-			splitKey: (earlier ?? unread).splitKey,
-			split: isLegacy ? LEGACY_HELD_SPLIT : "occurrences/trainer",
-		};
-		return { ...chosen, ...(await jobs.survey(trainer, heldSplitOf(chosen))) };
+		const chosen = { splitKey: (earlier ?? unread).splitKey, split: heldSplitName(unit, earlier?.split) };
+		return { ...chosen, ...(await jobs.survey(trainer, heldSplitOf(chosen), unit)) };
 	};
 	const before = registered().find(({ name }) => name === unread.name);
 	const first = await splitLike(before);

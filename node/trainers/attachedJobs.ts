@@ -7,16 +7,18 @@ import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
 import type { LocalJob } from "../../src/jobs/localJob.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
-import { NO_ANSWER, protectsRecords } from "../../src/techniques/training/local/attachedTrainer.ts";
+import { clipsExamples } from "../../src/techniques/training/job/privacyChoice.ts";
+import { NO_ANSWER } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Approvals } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
 import type { Attachments, RoundOfJob } from "./attachments.ts";
-import { type HeldSplit, heldSplitOf } from "./heldRecords.ts";
+import { type HeldSplit, type HeldUnit, heldSplitOf } from "./heldRecords.ts";
 import type { Answering } from "./jobRequests.ts";
 import { JobThread } from "./jobThread.ts";
+import { requiredUnit, requireSame, unitMismatch } from "./requirements.ts";
 
 /** The number of consecutive failed rounds after which an operator must intervene. */
 const MAX_FAILURES = 3;
@@ -97,10 +99,13 @@ export class AttachedJobs {
 
 	/**
 	 * Counts an attached trainer's records and splits them into training and test sets.
-	 * @throws AlthingError `trainer.away`, `trainer.not_found`
+	 * @param unit the unit that the dataset's schema requires
+	 * @throws AlthingError `trainer.away`, `trainer.not_found`, `trainer.other_unit`
 	 */
-	async survey(name: string, split: HeldSplit): Promise<HeldSurvey> {
+	async survey(name: string, split: HeldSplit, unit: HeldUnit): Promise<HeldSurvey> {
 		const { records } = await this.#attachments.require(name);
+		const mismatch = unitMismatch(unit, records);
+		if (mismatch !== undefined) throw mismatch;
 		const { train, heldOut } = records.dealt(split);
 		return {
 			trainingRows: train.rows,
@@ -149,7 +154,10 @@ export class AttachedJobs {
 				"trainer.other_trainer",
 				`dataset ${spec.data.set} is held by trainer ${name} on this node, but the job requires a different trainer`,
 			);
-		if (this.#approvals.get(name)?.code === model.code) return undefined;
+		if (this.#approvals.get(name)?.code === model.code) {
+			const attached = this.#attachments.of(name).attached;
+			return attached && unitMismatch(requiredUnit(spec), attached.records);
+		}
 		const message = `trainer ${name} was approved on this node with different code than the job's (${model.code.slice(0, 12)}); review the code that the submitter published, then run \`althing trainer add\``;
 		return new AlthingError("trainer.not_approved", message, { code: model.code });
 	}
@@ -170,7 +178,7 @@ export class AttachedJobs {
 	 * @param task the technique's task name and its input
 	 * @param transfer the task's buffers, which are moved
 	 * @throws AlthingError `trainer.away`, `trainer.changed`, `trainer.other_layout`, `trainer.other_base`,
-	 *   `trainer.no_layers` or `data.changed` before the process is given records; `trainer.late`,
+	 *   `trainer.other_unit`, `trainer.no_layers` or `data.changed` before the process is given records; `trainer.late`,
 	 *   `trainer.not_clipped`, `trainer.no_answer`
 	 */
 	async perform(
@@ -213,7 +221,7 @@ export class AttachedJobs {
 			onChecked: () => void checked.add(jobId),
 			onFailure: (error) => {
 				hasFailed = true;
-				this.#onFailure(name, jobId, error, protectsRecords(spec.privacy));
+				this.#onFailure(name, jobId, error, clipsExamples(spec.privacy));
 			},
 		};
 		const here = { ...job, records: { kind: "parts", ...records.dealt(split), slots } } as const;
@@ -312,46 +320,4 @@ export class AttachedJobs {
 function keepsFailing(name: string): AlthingError {
 	const message = `trainer ${name} has failed in ${MAX_FAILURES} rounds in a row; check its output and the node's log, then run \`althing job resume\``;
 	return new AlthingError("trainer.keeps_failing", message, { trainer: name });
-}
-
-/**
- * Checks the process's own report on whether its layers support per-record clipping.
- * @throws AlthingError `trainer.not_clipped`
- */
-export function requireClipping({ unclipped }: Pick<Attached, "unclipped">): void {
-	if (unclipped === undefined) return;
-	const message = `the trainer's model cannot be trained with DP-SGD, because it does not support per-record clipping: ${unclipped}`;
-	throw new AlthingError("trainer.not_clipped", message);
-}
-
-/**
- * @throws AlthingError `trainer.other_layout` with the first difference, `trainer.other_base`, `trainer.no_layers`,
- *   `trainer.not_clipped`
- */
-function requireSame({ model, privacy }: ResolvedJobSpec, attached: Attached): void {
-	const { layout, base, formerBase, clipsLayers } = attached;
-	if (model.kind !== "trainer") return;
-	const place = Math.max(model.layout.length, layout.length);
-	for (let i = 0; i < place; i++) {
-		const [wanted, here] = [model.layout[i], layout[i]];
-		if (JSON.stringify(wanted) === JSON.stringify(here)) continue;
-		const text = (tensor: readonly [string, readonly number[]] | undefined) =>
-			tensor === undefined ? "nothing" : `${tensor[0]} [${tensor[1].join(", ")}]`;
-		throw new AlthingError(
-			"trainer.other_layout",
-			`the job exchanges ${text(wanted)}, but this node's trainer has ${text(here)}`,
-		);
-	}
-	if (model.base !== base && model.base !== formerBase)
-		throw new AlthingError(
-			"trainer.other_base",
-			"the frozen parameters and buffers differ from the submitter's; load the same base model",
-		);
-	if (privacy.mechanism === "none" || !protectsRecords(privacy)) return;
-	requireClipping(attached);
-	if (privacy.clipping === "per_layer" && !clipsLayers)
-		throw new AlthingError(
-			"trainer.no_layers",
-			"the job requires per-layer clipping, which the trainer's model does not implement (`clipped_sum_by_layer`); set privacy.clipping to flat",
-		);
 }

@@ -38,6 +38,8 @@ const attachSchema = z.strictObject({
 	layout: tensorsSchema,
 	base: hashSchema,
 	formerBase: hashSchema.optional(),
+	/** What each digest stands for. Earlier SDKs state no unit. */
+	unit: z.enum(["record", "person"]).default("record"),
 	/** The jobs that the process has worked on. */
 	jobs: z.array(z.string()).max(1000).default([]),
 	/** Whether it supports per-layer clipping. */
@@ -231,7 +233,7 @@ export class Attachments implements TrainerRequests {
 		if (!(parameters instanceof Float32Array) || parameters.length !== parameterCount(modelOf({ layout })))
 			throw badAttachment("its parameters do not match its layout");
 		const session = toHex(randomBytes(16));
-		const records = new HeldRecords(digests, shapes);
+		const records = new HeldRecords(digests, shapes, said.data.unit);
 		const attached = { session, layout, base, formerBase, records, jobs, clipsLayers, unclipped };
 		this.#parameters.set(attached, parameters);
 		this.of(name).attach(attached);

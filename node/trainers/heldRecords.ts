@@ -2,6 +2,9 @@
  * The node's view of a trainer's records: an index and a digest for each. The train/test split, and the
  * participation schedule for correlated noise, follow from keyed hashes of each digest and its occurrence
  * number, as they do for the rows of a file (src/data/split/split.ts).
+ *
+ * If the trainer's unit is the person, a record is a person and its digest is a hash of the ID. The node then
+ * learns nothing about rows, not even their number.
  */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -10,6 +13,7 @@ import { SipHash } from "../../crypto/primitives/sipHash.ts";
 import { sharedFloats } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import { OccurrenceCounter } from "../../src/data/occurrenceCounter.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { heldOutThreshold, type SplitDataset } from "../../src/data/split/partition.ts";
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 
@@ -25,6 +29,9 @@ const UNREADABLE = sha256(Buffer.from("\x19\0\0\0\0\0\0\0althing/unreadable-reco
 /** The shape of any other record whose digest may leave out values. */
 const INCOMPLETE = 0;
 
+/** What each of a trainer's digests stands for. */
+export type HeldUnit = "record" | "person";
+
 export interface HeldSplit {
 	/** The dataset's secret 32-byte key. */
 	readonly splitKey: Uint8Array;
@@ -33,7 +40,21 @@ export interface HeldSplit {
 }
 
 /** The stored name of the split that hashes digests without their occurrence numbers. */
-export const LEGACY_HELD_SPLIT = "raw/trainer";
+const LEGACY_HELD_SPLIT = "raw/trainer";
+
+/**
+ * Returns the stored name of a new registration's split. A legacy split continues, so that no record changes
+ * sides.
+ */
+export function heldSplitName(unit: HeldUnit, earlier: string | undefined): string {
+	if (unit === "person") return "person/trainer";
+	return earlier === LEGACY_HELD_SPLIT ? LEGACY_HELD_SPLIT : "occurrences/trainer";
+}
+
+/** Returns the unit that a schema requires of a trainer. */
+export function heldUnitOf({ person }: Pick<DatasetSchema, "person">): HeldUnit {
+	return person === undefined ? "record" : "person";
+}
 
 export function heldSplitOf(dataset: {
 	readonly splitKey: Uint8Array;
@@ -48,15 +69,20 @@ export class HeldRecords {
 	readonly #digests: Uint32Array;
 	readonly #shapes: Uint32Array | undefined;
 	readonly count: number;
+	readonly unit: HeldUnit;
 	#content: string | undefined;
 	#occurrences: Uint32Array | undefined;
 	#dealt: { readonly key: string; readonly parts: SplitDataset } | undefined;
 
 	/**
 	 * @param shapes for each record, a hash of what its digest leaves out, or {@link INCOMPLETE}
-	 * @throws AlthingError `trainer.bad_message` for missing, malformed or too many digests
+	 * @throws AlthingError `trainer.bad_message` for missing, malformed or too many digests, or a repeated person
 	 */
-	constructor(digests: Float32Array | Uint32Array | undefined, shapes?: Float32Array | Uint32Array) {
+	constructor(
+		digests: Float32Array | Uint32Array | undefined,
+		shapes?: Float32Array | Uint32Array,
+		unit: HeldUnit = "record",
+	) {
 		if (!(digests instanceof Uint32Array) || digests.length === 0 || digests.length % DIGEST_WORDS !== 0)
 			throw badAttachment("it has no records");
 		// Copy, so that the rest of the message can be freed.
@@ -66,6 +92,13 @@ export class HeldRecords {
 		if (shapes !== undefined && !(shapes instanceof Uint32Array && shapes.length === this.count))
 			throw badAttachment("it must send one shape for each record");
 		this.#shapes = shapes?.slice();
+		this.unit = unit;
+		if (unit === "record") return;
+		// A person with two digests would be sampled twice, and could be in both the training and the test set.
+		if (shapes !== undefined) throw badAttachment("a person's digest has no shape");
+		this.#occurrences = this.#countOccurrences();
+		if (this.#occurrences.some((earlier) => earlier > 0))
+			throw badAttachment("it must send one digest for each person, but a digest is repeated");
 	}
 
 	/** The SHA-256 of each record, 8 words each. Callers must not modify it. */
@@ -80,8 +113,8 @@ export class HeldRecords {
 		return this.#content;
 	}
 
-	equals({ content }: HeldRecords): boolean {
-		return this.content === content;
+	equals({ content, unit }: HeldRecords): boolean {
+		return this.content === content && this.unit === unit;
 	}
 
 	/** Returns the record indices of the training and test sets, as single-feature datasets. */

@@ -10,8 +10,9 @@ import type { Ask } from "../../src/techniques/training/local/trainerMessage.ts"
 import type { JsonObject } from "../api/common.ts";
 import type { TrainerService, TrainerView } from "../api/jobs/trainers.ts";
 import { type ApprovalOptions, Approvals, type ApprovedTrainer } from "./approvals.ts";
-import { AttachedJobs, type AttachedJobsOptions, requireClipping } from "./attachedJobs.ts";
+import { AttachedJobs, type AttachedJobsOptions } from "./attachedJobs.ts";
 import { Attachments } from "./attachments.ts";
+import { requireClipping } from "./requirements.ts";
 import { TrainerServer } from "./trainerServer.ts";
 
 /** The socket's name in the data directory. */
@@ -102,9 +103,9 @@ export class Trainers implements TrainerService {
 
 	#view(trainer: ApprovedTrainer): TrainerView {
 		const { name } = trainer;
-		const records = this.#attachments.brought(name)?.attached.records.count;
+		const records = this.#attachments.brought(name)?.attached.records;
 		if (records === undefined) return { ...trainer, attached: false };
 		const model = JSON.parse(JSON.stringify(this.jobs.modelOf(name))) as JsonObject;
-		return { ...trainer, attached: true, records, model };
+		return { ...trainer, attached: true, records: records.count, unit: records.unit, model };
 	}
 }

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
 	type Observation,
 	openBench,
+	ROWS_PER_PERSON,
 	type TrainerBench,
 	type TrainerRecord,
 } from "./trainers/trainerBench.ts";
@@ -71,6 +72,35 @@ const INVALID_FOR_SKLEARN = [
 	"unknown label, late",
 ];
 
+/**
+ * Persons with 1 to {@link ROWS_PER_PERSON} rows, and one with more. That one's rows are equal, so that the draw
+ * does not change the sums.
+ */
+const PERSONS: readonly TrainerRecord[] = [
+	...RECORDS.flatMap((record, person) =>
+		Array.from({ length: 1 + (person % ROWS_PER_PERSON) }, (_, row) => ({
+			...record,
+			x: record.x.map((value, i) => Number(value) + 0.3 * Math.sin(row * (i + 1))),
+			person,
+		})),
+	),
+	...Array.from({ length: 5 * ROWS_PER_PERSON }, () => ({ ...ORDINARY, person: "frequent" })),
+];
+/** In first place, where the checks at attachment meet them too. The other IDs change their type and order. */
+const withThousandRows = (row: (index: number) => Partial<TrainerRecord>) => [
+	...Array.from({ length: 1000 }, (_, index) => ({ ...ORDINARY, ...row(index), person: "extreme" })),
+	...PERSONS.map((record) => ({ ...record, person: `${record.person}` })).toReversed(),
+];
+const PERSON_NEIGHBOURS: Readonly<Record<string, readonly TrainerRecord[]>> = {
+	extreme: withThousandRows((index) => ({ x: [1e6 + index, 60, 0, 0, 20, 0] })),
+	"large, with either label": withThousandRows((index) => ({ x: [4, 4, -4, 4, 4, 4], y: index % 2 })),
+	"cancelling near overflow": withThousandRows((index) => ({
+		x: [1e30, -1e30, 1e30, 1, 1, 1],
+		y: index % 2,
+	})),
+	failing: withThousandRows((index) => ({ fault: index % 2 === 0 ? "read" : "backward" })),
+};
+
 /** The largest distance of a sum, in units of its sensitivity. */
 function distance(one: Observation, other: Observation): number {
 	const distances = Object.entries(one.sums).map(([name, sum]) =>
@@ -79,12 +109,20 @@ function distance(one: Observation, other: Observation): number {
 	return Math.max(0, ...distances);
 }
 
+/** Whether every person of `one` is in the same part in `other`, which has at most one more. */
+function keepsParts(one: Observation, other: Observation): boolean {
+	const added = other.parts.flat().length - one.parts.flat().length;
+	return added <= 1 && one.parts.every((part, i) => part.every((digest) => other.parts[i]!.includes(digest)));
+}
+
+/** @param name of a case; one that ends in "persons" is audited on datasets that differ in a person */
 async function audit(bench: TrainerBench, name: string) {
-	const recorded = await bench.observe(name, RECORDS);
+	const hasPersons = name.endsWith("persons");
+	const recorded = await bench.observe(name, hasPersons ? PERSONS : RECORDS);
 	if (recorded === undefined) throw new Error(`${name} did not attach`);
 	const found = { unattached: [] as string[], otherCourse: [] as string[], tooFar: [] as string[] };
 	let maxDistance = 0;
-	for (const [neighbour, records] of Object.entries(NEIGHBOURS)) {
+	for (const [neighbour, records] of Object.entries(hasPersons ? PERSON_NEIGHBOURS : NEIGHBOURS)) {
 		const replayed = await bench.observe(name, records);
 		if (replayed === undefined) {
 			found.unattached.push(neighbour);
@@ -92,6 +130,7 @@ async function audit(bench: TrainerBench, name: string) {
 		}
 		if (JSON.stringify(replayed.course) !== JSON.stringify(recorded.course))
 			found.otherCourse.push(neighbour);
+		if (hasPersons && !keepsParts(recorded, replayed)) found.otherCourse.push(`${neighbour}: split`);
 		const moved = distance(recorded, replayed);
 		if (!(moved <= 1 + ROUNDING)) found.tooFar.push(`${neighbour}: ${moved}`);
 		maxDistance = Math.max(maxDistance, moved);
@@ -131,6 +170,9 @@ describe.skipIf(!HAS_PYTHON && !ALL)(
 			"answers by the batch median",
 			"Hugging Face",
 			"generic",
+			"dense with persons",
+			"Hugging Face with persons",
+			"scikit-learn with persons",
 		])("stays within the sensitivity: %s", (name) => expectBounded(bench, name));
 
 		it.each(["scikit-learn", "scikit-learn with groups"])("stays within the sensitivity: %s", (name) =>
@@ -152,8 +194,13 @@ describe.skipIf(!HAS_R && !ALL)("an R trainer on neighbouring datasets", { timeo
 	});
 	afterAll(() => bench?.close());
 
-	it.each(["R logistic", "R factor term", "R appended information", "R appended score"])(
-		"stays within the sensitivity: %s",
-		(name) => expectBounded(bench, name),
-	);
+	it.each([
+		"R logistic",
+		"R factor term",
+		"R appended information",
+		"R appended score",
+		"R logistic with persons",
+		"R appended information with persons",
+		"R appended score with persons",
+	])("stays within the sensitivity: %s", (name) => expectBounded(bench, name));
 });

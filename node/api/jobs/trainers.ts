@@ -14,6 +14,8 @@ export const trainerView = z.object({
 	/** Whether a process is attached. */
 	attached: z.boolean(),
 	records: count.optional(),
+	/** What `records` counts, which is the attached process's unit of privacy. */
+	unit: z.enum(["record", "person"]).optional(),
 	/** The `model` section for a job file. */
 	model: jsonObject.optional(),
 });

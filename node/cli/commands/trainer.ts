@@ -31,7 +31,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 				trainers.map((one) => [
 					one.name,
 					one.attached ? "yes" : "no",
-					one.records,
+					one.unit === "person" ? `${one.records} persons` : one.records,
 					one.code.slice(0, 12),
 					one.folder,
 				]),
@@ -79,7 +79,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 }
 
 async function trainerText(trainer: TrainerView): Promise<string> {
-	const { name, folder, code, addedAt, attached, records, model, start } = trainer;
+	const { name, folder, code, addedAt, attached, records, unit, model, start } = trainer;
 	const about = fields([
 		["trainer", name],
 		["folder", folder],
@@ -93,7 +93,7 @@ async function trainerText(trainer: TrainerView): Promise<string> {
 					? "none; start your training script"
 					: `started when needed: ${start.command.join(" ")}`,
 		],
-		["records", records],
+		[unit === "person" ? "persons" : "records", records],
 	]);
 	if (model === undefined) return about;
 	const { stringify } = await import("yaml");

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { AlthingError } from "../../../crypto/error.ts";
+import { readHeld } from "../../../node/data/firstReading.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { Approvals } from "../../../node/trainers/approvals.ts";
 import { AttachedJobs, refusalOfTrainer } from "../../../node/trainers/attachedJobs.ts";
@@ -21,7 +22,7 @@ import { encodeGlobalState, initialState } from "../../../src/techniques/trainin
 const HASH = "ab".repeat(32);
 const PROMISE = { epsilon: 8, delta: 1e-6, samplingRate: 0.5, clippingNorm: 2 };
 
-function jobOf(changes: { privacy?: object; training?: object; robustness?: object } = {}) {
+function jobOf(changes: { privacy?: object; training?: object; robustness?: object; schema?: object } = {}) {
 	const spec = resolveJobSpec(
 		checkJobSpec({
 			name: "held",
@@ -32,6 +33,7 @@ function jobOf(changes: { privacy?: object; training?: object; robustness?: obje
 					name: "held-v1",
 					label: { kind: "class", column: "label", classes: ["home", "stays"] },
 					features: { heldBy: "trainer" },
+					...changes.schema,
 				},
 			},
 			model: { kind: "trainer", name: "ward", code: HASH, base: HASH, start: HASH, layout: [["w", [3]]] },
@@ -107,7 +109,7 @@ describe("an organization's trainers", () => {
 	async function answerUntil(
 		over: Promise<unknown>,
 		session: string,
-		by: (kind: string) => Promise<[object, number[]?]>,
+		by: (kind: string, facts: Readonly<Record<string, unknown>>) => Promise<[object, number[]?]>,
 	): Promise<string> {
 		const ended = over.then(() => "over");
 		try {
@@ -115,7 +117,7 @@ describe("an organization's trainers", () => {
 				const asked = await Promise.race([ended, attachments.next("ward", session, 60_000)]);
 				if (typeof asked === "string") return asked;
 				if (asked === undefined) continue;
-				const [said, values] = await by(`${asked.message.facts.kind}`);
+				const [said, values] = await by(`${asked.message.facts.kind}`, asked.message.facts);
 				const given = values === undefined ? {} : { values: Float32Array.from(values) };
 				attachments.answer("ward", session, asked.id, { facts: { ...said }, arrays: given });
 			}
@@ -319,6 +321,65 @@ describe("an organization's trainers", () => {
 		const unclipped = "it has batch normalization";
 		await attachments.attach("ward", { facts: { ...facts, unclipped }, arrays: arrays() });
 		await expect(contribute(jobOf())).rejects.toThrow(/per-record clipping: it has batch normalization/);
+	});
+
+	describe("with the person as the unit", () => {
+		const ofPersons = { ...facts, unit: "person" };
+		const otherUnit = { code: "trainer.other_unit" };
+		const personJob = (
+			privacy: object = { mechanism: "distributed_gaussian", ...PROMISE, unit: "person", rowsPerPerson: 5 },
+		) => jobOf({ schema: { person: "patient" }, privacy });
+		const register = ({ spec }: ReturnType<typeof jobOf>) => {
+			const { description } = spec.data;
+			const unread = { ...dataset(), path: "trainer://ward", source: "inline", description, addedAt: "" };
+			return readHeld(unread, "ward", { jobs, registered: () => [], sketchKey: new Uint8Array(32) });
+		};
+
+		it("are registered only under a schema of their own unit", async () => {
+			await attachments.attach("ward", { facts, arrays: arrays() });
+			await expect(register(personJob())).rejects.toThrow(/does not group its rows by person/);
+			await attachments.attach("ward", { facts: ofPersons, arrays: arrays() });
+			await expect(register(jobOf())).rejects.toThrow(/schema names no person/);
+			const { split, trainingRows, heldOutRows } = (await register(personJob())).dataset;
+			expect([split, trainingRows + heldOutRows]).toEqual(["person/trainer", 100]);
+		});
+
+		it("get no records of a job with another unit, and an earlier SDK counts as having records", async () => {
+			await attachments.attach("ward", { facts, arrays: arrays() });
+			const { spec, plan } = personJob();
+			const approved = { spec: { ...spec, model: jobs.modelOf("ward")! }, plan };
+			expect(jobs.refusal("ward", approved)).toMatchObject(otherUnit);
+			await expect(contribute(personJob())).rejects.toMatchObject(otherUnit);
+			await expect(contribute(personJob({ mechanism: "none" }))).rejects.toMatchObject(otherUnit);
+			await attachments.attach("ward", { facts: ofPersons, arrays: arrays() });
+			expect(jobs.refusal("ward", approved)).toBeUndefined();
+			await expect(contribute(jobOf())).rejects.toMatchObject(otherUnit);
+			expect(
+				new HeldRecords(arrays().digests, undefined, "person").equals(new HeldRecords(arrays().digests)),
+			).toBe(false);
+		});
+
+		it("cannot attach with a repeated person, with shapes or with an unknown unit", async () => {
+			const attach = (said: object, given: object) =>
+				attachments.attach("ward", { facts: { ...ofPersons, ...said }, arrays: { ...arrays(), ...given } });
+			await expect(attach({}, { digests: new Uint32Array(16).fill(1) })).rejects.toThrow(/is repeated/);
+			await expect(attach({}, { shapes: new Uint32Array(100) })).rejects.toThrow(/has no shape/);
+			await expect(attach({ unit: "family" }, {})).rejects.toMatchObject({ code: "trainer.bad_message" });
+		});
+
+		it("get the job's rowsPerPerson in every request", { tags: "slow" }, async () => {
+			const session = await attachments.attach("ward", { facts: ofPersons, arrays: arrays() });
+			const job = personJob();
+			const contributed = contribute(job);
+			const bounds = new Set<unknown>();
+			await answerUntil(contributed, session, async (kind, { rowsPerPerson }) => {
+				bounds.add(rowsPerPerson);
+				return kind === "evaluate" ? [{ lossSum: 1, correct: 1 }] : [{ within: 1 }, [0.1, 0, 0]];
+			});
+			expect((await contributed).vector).toHaveLength(job.plan.length);
+			expect([...bounds]).toEqual([5]);
+			expect(warnings).toEqual([]);
+		});
 	});
 });
 

@@ -28,6 +28,7 @@ frame_of <- function(records) {
   column <- function(index) vapply(records, function(record) as.numeric(record$x[[index]] %||% NA), 0)
   fault <- vapply(records, function(record) record$fault %||% "", "")
   data.frame(
+    id = vapply(records, function(record) as.character(record$person %||% ""), ""),
     y = vapply(records, function(record) as.numeric(record$y), 0), a = column(1),
     b = ifelse(fault == "read", 0.125, column(2)), c = ifelse(fault == "backward", 0.25, column(3))
   )
@@ -37,8 +38,11 @@ input <- file("stdin", "r")
 while (length(line <- readLines(input, 1)) > 0) {
   request <- jsonlite::fromJSON(line, simplifyVector = FALSE)
   outcome <- tryCatch({
-    trainer <- suppressMessages(glm_trainer(cases[[request$name]], frame_of(request$records)))
-    if (request$name %in% names(starts)) trainer$write(starts[[request$name]])
+    name <- sub(" with persons$", "", request$name)
+    model <- cases[[name]]
+    if (name != request$name) model$person <- "id"
+    trainer <- suppressMessages(glm_trainer(model, frame_of(request$records)))
+    if (name %in% names(starts)) trainer$write(starts[[name]])
     suppressMessages(serve("replay", trainer))
     "finished"
   }, error = function(error) "error")

@@ -1,6 +1,6 @@
 """Trainers for the replay audit. Each line of input names a case and its records; the case then serves the node.
 
-A record has six numbers `x`, a label `y`, and perhaps a `fault` that says where it raises.
+A record has six numbers `x`, a label `y`, perhaps a `fault` that says where it raises, and perhaps a `person`.
 """
 
 import json
@@ -29,6 +29,10 @@ logging.disable(logging.CRITICAL)
 
 def numbers(record):
     return [float(one) for one in record["x"]]
+
+
+def persons_of(records):
+    return [record["person"] for record in records] if "person" in records[0] else None
 
 
 class Records(torch.utils.data.Dataset):
@@ -86,7 +90,7 @@ def right(model, batch):
 
 
 def pytorch(build, inputs=lambda x: x, losses=entropy, correct=right, **options):
-    return lambda records: with_torch.train(NAME, build(), Records(records, inputs), losses, correct=correct, batch=16, **options)
+    return lambda records: with_torch.train(NAME, build(), Records(records, inputs), losses, persons=persons_of(records), correct=correct, batch=16, **options)
 
 
 def dense():
@@ -158,7 +162,7 @@ def hugging_face(records):
     texts = Records(records, lambda x: 1 + words(x)[: 3 + int(x[1] > 0) + 2 * int(x[2] > 1)])
     with tempfile.TemporaryDirectory() as folder:
         args = TrainingArguments(folder, per_device_train_batch_size=16, use_cpu=True, report_to=[], remove_unused_columns=False)
-        with_transformers.train(NAME, Trainer(model=model, args=args, train_dataset=texts, data_collator=padded))
+        with_transformers.train(NAME, Trainer(model=model, args=args, train_dataset=texts, data_collator=padded), persons=persons_of(records))
 
 
 def scikit_learn(grouped):
@@ -168,7 +172,7 @@ def scikit_learn(grouped):
 
         inputs, labels = numpy.array([numbers(one) for one in records]), numpy.array([one["y"] for one in records])
         if not grouped:
-            return with_sklearn.train(NAME, MLPClassifier((4,), random_state=0), inputs, labels, classes=[0, 1])
+            return with_sklearn.train(NAME, MLPClassifier((4,), random_state=0), inputs, labels, classes=[0, 1], persons=persons_of(records))
         # Two rows a person. For an extreme record they have different labels, and their gradients cancel.
         other = numpy.where(numpy.abs(inputs).max(1) > 1e9, 1 - labels, labels)
         people = numpy.tile(numpy.arange(len(labels)), 2)
@@ -235,7 +239,7 @@ for line in sys.stdin:
     request = json.loads(line)
     torch.manual_seed(0)
     try:
-        CASES[request["name"]](request["records"])
+        CASES[request["name"].removesuffix(" with persons")](request["records"])
         print("finished", flush=True)
     except (Exception, SystemExit) as error:
         print(type(error).__name__, flush=True)

@@ -7,9 +7,9 @@ import { createInterface } from "node:readline";
 import { AlthingError } from "../../../crypto/error.ts";
 import { openStore } from "../../../node/store/index.ts";
 import { Approvals } from "../../../node/trainers/approvals.ts";
-import { requireClipping } from "../../../node/trainers/attachedJobs.ts";
 import type { Attached } from "../../../node/trainers/attachment.ts";
 import { Attachments } from "../../../node/trainers/attachments.ts";
+import { requireClipping } from "../../../node/trainers/requirements.ts";
 import { TrainerServer } from "../../../node/trainers/trainerServer.ts";
 import { TRAINER_SOCKET } from "../../../node/trainers/trainers.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -19,6 +19,8 @@ import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
 const NAME = "replay";
 /** Short enough that most gradients are clipped. */
 const CLIPPING_NORM = 0.25;
+/** The job's `rowsPerPerson`, if the trainer's unit is the person. */
+export const ROWS_PER_PERSON = 4;
 
 /** Values that JSON lacks are texts, such as "NaN". */
 export interface TrainerRecord {
@@ -26,6 +28,8 @@ export interface TrainerRecord {
 	readonly y: number;
 	/** Where the record raises. */
 	readonly fault?: string;
+	/** The ID that cases with persons group by. */
+	readonly person?: string | number;
 }
 
 export interface Observation {
@@ -33,6 +37,8 @@ export interface Observation {
 	readonly sums: Readonly<Record<string, readonly number[]>>;
 	/** Everything else: the model that was attached, refusals, failures, and how the process ended. */
 	readonly course: readonly unknown[];
+	/** The digests of the training set and of the test set, under a fixed key. */
+	readonly parts: readonly (readonly string[])[];
 }
 
 export interface TrainerBench {
@@ -87,7 +93,11 @@ export async function openBench(
 			const { sums, course } = await round(attachments, attached, parameters, name.includes("appended"));
 			if (attachment.attached !== undefined)
 				await attachment.ask({ facts: { kind: "finished" }, arrays: { parameters } });
-			return { sums, course: [attached.layout, attached.base, start, ...course, await ended] };
+			return {
+				sums,
+				course: [attached.layout, attached.base, start, ...course, await ended],
+				parts: partsOf(attached),
+			};
 		},
 		async close() {
 			child.kill();
@@ -99,12 +109,19 @@ export async function openBench(
 	};
 }
 
+function partsOf({ records }: Attached): string[][] {
+	const { train, heldOut } = records.dealt({ splitKey: new Uint8Array(32), countsOccurrences: true });
+	return [train, heldOut].map(({ features }) =>
+		Array.from(features, (record) => records.digests.subarray(8 * record, 8 * record + 8).join()),
+	);
+}
+
 async function round(
 	attachments: Attachments,
 	attached: Attached,
 	parameters: Float32Array,
 	appends: boolean,
-): Promise<Observation> {
+): Promise<Omit<Observation, "parts">> {
 	const spec = jobFor(attached, appends);
 	const plan = planTraining(spec, { participants: 3, corruption: 0, minimumSurvivors: 3 });
 	const rows = attached.records.count;
@@ -135,13 +152,15 @@ async function round(
 	}
 }
 
-function jobFor({ layout, base }: Attached, appends: boolean) {
+function jobFor({ layout, base, records }: Attached, appends: boolean) {
+	const hasPersons = records.unit === "person";
+	const person = hasPersons ? { person: "person" } : {};
 	const label = { kind: "class", column: "y", classes: ["a", "b"] };
 	return resolveJobSpec(
 		checkJobSpec({
 			name: NAME,
 			technique: "federated_learning",
-			data: { set: NAME, description: { name: NAME, label, features: { heldBy: "trainer" } } },
+			data: { set: NAME, description: { name: NAME, label, features: { heldBy: "trainer" }, ...person } },
 			model: { kind: "trainer", name: NAME, code: base, base, start: base, layout },
 			training: { rounds: 1, expectedBatch: 200, optimizer: appends ? "append" : "sgd" },
 			privacy: {
@@ -150,6 +169,7 @@ function jobFor({ layout, base }: Attached, appends: boolean) {
 				delta: 1e-6,
 				samplingRate: 1,
 				clippingNorm: CLIPPING_NORM,
+				...(hasPersons && { unit: "person", rowsPerPerson: ROWS_PER_PERSON }),
 			},
 		}),
 	);

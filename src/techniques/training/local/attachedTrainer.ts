@@ -1,11 +1,12 @@
 /**
  * Adapts an organization's own trainer process to the `Trainer` interface, so that the same algorithms run on
  * it. A record is only an index here, and each step is a request to the process. The node still adds the
- * noise, charges and masks.
+ * noise, charges and masks. If the trainer's unit is the person, each record is a person: the process draws up
+ * to `rowsPerPerson` of the person's rows for each request, and averages over them.
  *
  * The process isolates a record that it cannot compute and counts it as zero. If the whole process fails (a
  * crash, a timeout or an invalid answer), the outcome depends on the unit of privacy:
- * - Record: the node skips the round. Zeros would differ from the true sum by all its records, which noise
+ * - Record or person: the node skips the round. Zeros would differ from the true sum by all its records, which noise
  *   that is calibrated to one record does not hide.
  * - Organization, or none: zeros replace the answer. They are within the sensitivity, so the failure stays
  *   hidden.
@@ -20,6 +21,7 @@ import { layerNameOf, type Model, parameterCount, parameterLayout } from "../../
 import type { ClippedGradientSum, Evaluation, GradientSum, Trainer } from "../../../learning/trainer.ts";
 import { normOf, valuesOf } from "../../../privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { clipsExamples, personBounds } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { type AskedClipping, measureInfluence } from "./influence.ts";
@@ -67,6 +69,8 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	readonly #protectsRecords: boolean;
 	/** Signals to the process that it must keep running even if every record fails. */
 	readonly #privateFacts: TrainerMessage["facts"];
+	/** Part of every request, so that the clipping is tested as it is used. */
+	readonly #personFacts: TrainerMessage["facts"];
 	readonly #gradientFacts: TrainerMessage["facts"];
 	readonly #appendFacts: Pick<AskedClipping, "append">;
 	/** L2 bound of a sum that is appended without noise. */
@@ -88,8 +92,10 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		this.#model = model;
 		this.parameterCount = parameterCount(model);
 		this.#records = numbersOf(trainingRecords);
-		this.#protectsRecords = protectsRecords(privacy);
+		this.#protectsRecords = clipsExamples(privacy);
 		this.#privateFacts = this.#protectsRecords ? { private: true } : {};
+		const person = personBounds(privacy);
+		this.#personFacts = person === undefined ? {} : { rowsPerPerson: person.rowsPerPerson };
 		const isExact =
 			training.algorithm === "fedsgd" && privacy.mechanism === "none" && personalization === undefined;
 		// With all records, no noise and one global step, a model may return more than its gradient.
@@ -246,8 +252,8 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		this.#questioning?.onChecked();
 	}
 
-	#ask(message: TrainerMessage): Promise<TrainerMessage> {
-		const answer = this.#questioning!.ask(message);
+	#ask({ facts, arrays }: TrainerMessage): Promise<TrainerMessage> {
+		const answer = this.#questioning!.ask({ facts: { ...facts, ...this.#personFacts }, arrays });
 		return answer.then(
 			(given) => {
 				this.#hasAsked = true;
@@ -295,11 +301,6 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		this.#latest = values;
 		return values;
 	}
-}
-
-/** Whether a job's epsilon is for one record, and not for a whole organization. */
-export function protectsRecords(privacy: ResolvedJobSpec["privacy"]): boolean {
-	return privacy.mechanism !== "none" && privacy.unit !== "client";
 }
 
 /** Returns an error with the same text for every cause, because it appears in the job's state. */

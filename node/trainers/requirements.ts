@@ -1,0 +1,67 @@
+/** What a job or a dataset requires of an attached process, checked before the process is given any records. */
+import { AlthingError } from "../../crypto/error.ts";
+import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { clipsExamples, personBounds } from "../../src/techniques/training/job/privacyChoice.ts";
+import type { Attached } from "./attachment.ts";
+import { type HeldRecords, type HeldUnit, heldUnitOf } from "./heldRecords.ts";
+
+/** Returns the unit that a job requires of a trainer. */
+export function requiredUnit({ data, privacy }: ResolvedJobSpec): HeldUnit {
+	return personBounds(privacy) === undefined ? heldUnitOf(data.description) : "person";
+}
+
+/** Returns `trainer.other_unit` if the process did not state the required unit when it attached. */
+export function unitMismatch(required: HeldUnit, { unit }: HeldRecords): AlthingError | undefined {
+	if (unit === required) return undefined;
+	return new AlthingError(
+		"trainer.other_unit",
+		required === "person"
+			? "the unit of privacy is the person, but the trainer does not group its rows by person; pass `persons=` in Python or `person =` in R, with the package of this release"
+			: "the trainer groups its rows by person, but the dataset's schema names no person; register the dataset with `person: COLUMN` in its schema",
+	);
+}
+
+/**
+ * Checks the process's own report on whether its layers support per-record clipping.
+ * @throws AlthingError `trainer.not_clipped`
+ */
+export function requireClipping({ unclipped }: Pick<Attached, "unclipped">): void {
+	if (unclipped === undefined) return;
+	const message = `the trainer's model cannot be trained with DP-SGD, because it does not support per-record clipping: ${unclipped}`;
+	throw new AlthingError("trainer.not_clipped", message);
+}
+
+/**
+ * @throws AlthingError `trainer.other_layout` with the first difference, `trainer.other_base`, `trainer.no_layers`,
+ *   `trainer.other_unit`, `trainer.not_clipped`
+ */
+export function requireSame(spec: ResolvedJobSpec, attached: Attached): void {
+	const mismatch = unitMismatch(requiredUnit(spec), attached.records);
+	if (mismatch !== undefined) throw mismatch;
+	const { model, privacy } = spec;
+	const { layout, base, formerBase, clipsLayers } = attached;
+	if (model.kind !== "trainer") return;
+	const place = Math.max(model.layout.length, layout.length);
+	for (let i = 0; i < place; i++) {
+		const [wanted, here] = [model.layout[i], layout[i]];
+		if (JSON.stringify(wanted) === JSON.stringify(here)) continue;
+		const text = (tensor: readonly [string, readonly number[]] | undefined) =>
+			tensor === undefined ? "nothing" : `${tensor[0]} [${tensor[1].join(", ")}]`;
+		throw new AlthingError(
+			"trainer.other_layout",
+			`the job exchanges ${text(wanted)}, but this node's trainer has ${text(here)}`,
+		);
+	}
+	if (model.base !== base && model.base !== formerBase)
+		throw new AlthingError(
+			"trainer.other_base",
+			"the frozen parameters and buffers differ from the submitter's; load the same base model",
+		);
+	if (privacy.mechanism === "none" || !clipsExamples(privacy)) return;
+	requireClipping(attached);
+	if (privacy.clipping === "per_layer" && !clipsLayers)
+		throw new AlthingError(
+			"trainer.no_layers",
+			"the job requires per-layer clipping, which the trainer's model does not implement (`clipped_sum_by_layer`); set privacy.clipping to flat",
+		);
+}
