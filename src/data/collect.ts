@@ -9,7 +9,7 @@ import { keyColumnsOf } from "./features/keyColumns.ts";
 import { matchesNobody } from "./keys/fields.ts";
 import { PERSON_WORDS } from "./persons/personIds.ts";
 import { groupedByPerson } from "./persons/personOrder.ts";
-import type { DatasetSchema } from "./schema.ts";
+import { type DatasetSchema, isEffective } from "./schema.ts";
 import type { SplitDataset } from "./split/partition.ts";
 import { changed, isLegacySplit, type Split } from "./split/split.ts";
 
@@ -69,7 +69,10 @@ export async function collectParts(request: {
 		...(persons && { onPerson: (person, part) => persons.add(person, part) }),
 		...(signal === undefined ? {} : { signal }),
 	});
-	const withLots = isLegacySplit(split.kind) ? parts : { ...parts, train: { ...parts.train, lots } };
+	const withLots =
+		isLegacySplit(split.kind) && !isEffective(description)
+			? parts
+			: { ...parts, train: { ...parts.train, lots } };
 	return persons?.grouped(withLots) ?? withLots;
 }
 

@@ -58,7 +58,7 @@ export function headerlessNames(description: DatasetSchema, count: number): read
 
 /** Returns the schema for prediction inputs, in which the label, key and person columns are optional and ignored. */
 export function unlabelled(description: DatasetSchema): DatasetSchema {
-	const { label, key, person, ignore = [], ...described } = description;
+	const { label, key, person, ignore = [], derivation: _, ...described } = description;
 	const others = [...(label.kind === "none" ? [] : [label.column]), ...idColumnsOf({ key, person })];
 	const columnOrder = columnOrderOf(description)?.slice();
 	return {

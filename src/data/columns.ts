@@ -33,8 +33,17 @@ export interface ColumnChunk {
 	 * row-major. It is the same in every pass and as sensitive as the id, and needs no {@link decode}.
 	 */
 	readonly persons?: Uint32Array;
+	/** In a chunk of a cohort that was opened with a split: how the registered dataset assigns each record. */
+	readonly sides?: RowSides;
 	/** Only in a lazy pass: must be called for a row before any of its codes is read. */
 	readonly decode?: (row: number) => void;
+}
+
+export interface RowSides {
+	/** 1 for a record of the test set, and otherwise 0. */
+	readonly heldOut: Uint8Array;
+	/** Each record's lot for participation cycles. */
+	readonly lots: Uint32Array;
 }
 
 /** A contiguous range of records in a source. */
@@ -117,7 +126,7 @@ function requireLabel({ name, label }: DatasetSchema): Label {
 	if (label.kind !== "none") return label;
 	throw new AlthingError(
 		"data.cannot_stream",
-		`Schema "${name}" has no label, so no model can be trained or evaluated on it alone. Add a label to the schema, or use technique vertical_learning.`,
+		`Schema "${name}" has no label, so no model can be trained or evaluated on it alone. Choose one with data.label, or use technique vertical_learning.`,
 		{ description: name },
 	);
 }

@@ -6,6 +6,7 @@
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Dataset, Floats } from "./dataset.ts";
+import { derivedColumns, expressionKey } from "./derivation/keys.ts";
 import { categoryIndex } from "./features/categories.ts";
 import { decimalSchema, missingValuesSchema } from "./features/columnFormat.ts";
 import { boundsSchema, featuresSchema } from "./features/featureColumns.ts";
@@ -43,12 +44,13 @@ export const labelSchema = z.discriminatedUnion("kind", [
 		kind: z
 			.literal("none")
 			.describe(
-				"The dataset has only features. In vertical federated learning, another organization holds the labels.",
+				"The dataset has only features. A job can choose one as its label. In vertical federated learning, another organization holds the labels.",
 			),
 	}),
 ]);
 
-export const datasetSchemaShape = z
+/** The schema that an organization registers. */
+export const registeredSchemaShape = z
 	.strictObject({
 		name: z
 			.string()
@@ -61,7 +63,9 @@ export const datasetSchemaShape = z
 				"must be one line of printable text",
 			)
 			.describe("Name of the schema, visible to other members."),
-		label: labelSchema.describe("The column that models predict."),
+		label: labelSchema
+			.default({ kind: "none" })
+			.describe("The column that models predict. Without one, each job chooses its own with data.label."),
 		key: z
 			.union([z.string().min(1), z.array(z.string().min(1)).min(1).max(16)], {
 				error: "must be the name of a column, or a list of up to 16",
@@ -121,7 +125,29 @@ export const datasetSchemaShape = z
 			});
 	});
 
+const derivationSchema = z.strictObject({
+	from: registeredSchemaShape.describe("The schema that the participants registered."),
+	where: expressionKey.optional().describe("The condition that selects the cohort, in canonical form."),
+	columns: derivedColumns.describe("The derived columns in order, with their expressions in canonical form."),
+});
+
+/** The schema in a resolved job or a model: a registered one, or an effective one (derivation/effectiveSchema.ts). */
+export const datasetSchemaShape = registeredSchemaShape.safeExtend({
+	derivation: derivationSchema
+		.optional()
+		.describe(
+			"Filled in by the node from data.where, data.derive, data.label and data.features. A registered schema cannot have it.",
+		),
+});
+
+export type RegisteredSchema = z.infer<typeof registeredSchemaShape>;
+export type Derivation = z.infer<typeof derivationSchema>;
 export type DatasetSchema = z.infer<typeof datasetSchemaShape>;
+export type EffectiveSchema = DatasetSchema & { readonly derivation: Derivation };
+
+export function isEffective(schema: DatasetSchema): schema is EffectiveSchema {
+	return schema.derivation !== undefined;
+}
 
 /**
  * Returns a warning if the schema matches columns by position, since a file in another order is misread

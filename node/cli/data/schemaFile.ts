@@ -1,7 +1,7 @@
 /** Reads and checks a dataset's schema before it is sent, so that errors name line and column. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { type DatasetSchema, registeredSchemaShape } from "../../../src/data/schema.ts";
 import { readYaml } from "../../../src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { FILL, openIn, withMiddles } from "../../data/describing/proposal.ts";
@@ -15,7 +15,7 @@ import { readInput } from "../common/inputFile.ts";
 export async function readSchemaFile(
 	path: string,
 ): Promise<{ readonly description: DatasetSchema; readonly written: JsonObject }> {
-	const schema = z.preprocess((value) => withMiddles(completed(value, path)), datasetSchemaShape);
+	const schema = z.preprocess((value) => withMiddles(completed(value, path)), registeredSchemaShape);
 	const { data, written } = readYaml(await readInput(path), schema, {
 		file: path,
 		code: "data.bad_description",

@@ -1,7 +1,9 @@
 /** Opens a dataset's location with the reader for its kind: a local file, a Postgres table or a remote object. */
+
 import type { RecordSource } from "../../../src/data/columns.ts";
+import { cohortSource, type RegisteredSplit } from "../../../src/data/derivation/cohortSource.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
 import {
 	recognized,
 	requireUnchanged,
@@ -14,14 +16,25 @@ import type { TableSourceOptions } from "./tableSource.ts";
 
 /**
  * Opens a location. Readers are imported lazily, so that threads which read no records do not load them.
+ * @param description with a derivation, the source yields only the cohort, with the effective columns
+ * @param options.split needed for a pass over a cohort's training or test set
  * @throws AlthingError `data.*`, including `data.changed` if a file differs from the registered one
  */
 export async function openLocation(
 	location: StreamedLocation | UnreadFile,
 	description: DatasetSchema,
 	settings: StreamSettings,
-	options: TableSourceOptions = { raw: false },
+	{ split, ...options }: TableSourceOptions & { readonly split?: RegisteredSplit } = { raw: false },
 ): Promise<RecordSource> {
+	if (isEffective(description)) {
+		// A cohort depends on the other columns, even if only its keys are wanted.
+		const whole = { ...options, keysOnly: false };
+		return cohortSource(
+			await openLocation(location, description.derivation.from, settings, whole),
+			description,
+			split,
+		);
+	}
 	const limits = { threads: settings.engineThreads, memoryMiB: settings.engineMemoryMiB };
 	switch (location.kind) {
 		case "file":

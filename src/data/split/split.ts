@@ -66,6 +66,7 @@ export function splitterOf(
 	source: Pick<RecordSource, "name" | "columns">,
 	description: DatasetSchema,
 ): Splitter {
+	if (description.derivation !== undefined) return cohortSplitter();
 	if (split.kind === "person") return personSplitter(split);
 	if (split.kind === "raw") return rawSplitter(split);
 	return split.kind === "scaled"
@@ -106,6 +107,21 @@ export function rowsOfPart(
 	part: "train" | "heldOut",
 ): (chunk: ColumnChunk, row: number) => boolean {
 	return (chunk, row) => splitter.isHeldOut(chunk, row) === (part === "heldOut");
+}
+
+/** A cohort keeps the assignment of its registered dataset, which its chunks carry (derivation/cohortSource.ts). */
+function cohortSplitter(): Splitter {
+	let lot = 0;
+	return {
+		needsEveryRow: false,
+		isHeldOut({ sides }, row) {
+			if (sides === undefined)
+				throw new AlthingError("data.bad_split", "The cohort was opened without its split.");
+			lot = sides.lots[row]!;
+			return sides.heldOut[row] === 1;
+		},
+		lot: () => lot,
+	};
 }
 
 function cellSplitter({ kind, key, heldOutFraction }: Split, source: string): Splitter {

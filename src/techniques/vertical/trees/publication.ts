@@ -6,7 +6,7 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { columnsOf, type Features } from "../../../data/features/featureColumns.ts";
-import { datasetSchemaShape } from "../../../data/schema.ts";
+import { registeredSchemaShape } from "../../../data/schema.ts";
 import { MAX_STEP } from "./gradients.ts";
 import type { ModelPart, PartTree } from "./model.ts";
 import { outputsOf, type VerticalTreesJob } from "./specification.ts";
@@ -65,7 +65,7 @@ export function decodePublication({ data, model }: VerticalTreesJob, bytes: Uint
 	const isLabels = (labels: Uint8Array) =>
 		labels.length === data.records && labels.every((label) => label < data.classes.length);
 	const schema = z.strictObject({
-		description: datasetSchemaShape.refine(
+		description: registeredSchemaShape.refine(
 			(one) => encodeCanonical(one as never).length <= MAX_DESCRIPTION_BYTES,
 		),
 		trees: z.array(z.unknown()).length(model.trees),

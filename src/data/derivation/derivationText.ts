@@ -1,0 +1,59 @@
+/** States a derivation in plain form, for approvers, the audit log and model cards. */
+import { columnsOf } from "../features/featureColumns.ts";
+import { caseless } from "../features/text.ts";
+import type { DatasetSchema } from "../schema.ts";
+import { compileDerivation, readableColumns, withSources } from "./compile.ts";
+import { labelName } from "./effectiveSchema.ts";
+import type { DerivedColumn } from "./keys.ts";
+
+/** Labels are in lowercase. Each client capitalizes them in its own style. */
+export interface DerivationFact {
+	readonly label: string;
+	readonly value: string;
+}
+
+/** Lists the cohort, each derived column, the label and the features. Empty for a registered schema. */
+export function derivationFacts(schema: DatasetSchema | undefined): DerivationFact[] {
+	if (schema?.derivation === undefined) return [];
+	const { from, where, columns } = schema.derivation;
+	const label = labelName(schema);
+	const usable = schema.label.kind === "class" ? "is null or unlisted" : "is null";
+	const dropped = label === labelName(from) ? "" : `, except those in which the label ${label} ${usable}`;
+	const features = columnsOf(schema.features).map(({ name }) => name);
+	return [
+		{ label: "cohort", value: `${where === undefined ? "all rows" : `rows where ${where}`}${dropped}` },
+		...columns.map((column) => ({ label: `derived ${column.name}`, value: columnText(column) })),
+		...(label === undefined ? [] : [{ label: "label", value: label }]),
+		{ label: "features", value: features.join(", ") },
+	];
+}
+
+function columnText({ expression, bounds, missing }: DerivedColumn): string {
+	return [
+		expression,
+		...(bounds === undefined ? [] : [`bounds ${bounds[0]} to ${bounds[1]}`]),
+		...(missing === undefined ? [] : [`null counts as ${missing} in a model`]),
+	].join("; ");
+}
+
+/**
+ * Returns the registered columns that some effective columns depend on, including those that select the cohort.
+ * @param names effective columns; by default, all
+ */
+export function sourceColumnsOf(schema: DatasetSchema, names?: readonly string[]): string[] | undefined {
+	if (schema.derivation === undefined) return undefined;
+	const compiled = compileDerivation(schema.derivation);
+	const { from } = schema.derivation;
+	const label = labelName(schema);
+	const features = columnsOf(schema.features).map(({ name }) => name);
+	const wanted = names && new Set(names.map(caseless));
+	const isUsed = (name: string) => wanted?.has(caseless(name)) ?? true;
+	// A label that the job chose also selects rows.
+	const labels = label !== undefined && (isUsed(label) || label !== labelName(from)) ? [label] : [];
+	const read = withSources(compiled, [
+		...labels,
+		...features.filter(isUsed),
+		...(compiled.where?.columns ?? []),
+	]);
+	return readableColumns(from).flatMap(({ name }) => (read.has(name) ? [name] : []));
+}

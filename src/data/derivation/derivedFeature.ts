@@ -1,0 +1,52 @@
+/** The schema entry of a derived column. */
+import type { ValueType } from "../expressions/expression.ts";
+import { dayOf, type FeatureColumn } from "../features/featureColumns.ts";
+import { invalidDerivation } from "./compile.ts";
+import type { DerivedColumn } from "./keys.ts";
+
+const DAY_MS = 86_400_000;
+
+/**
+ * Describes a derived column as a feature. It always accepts null, because a failure on one row would reveal
+ * that row.
+ * @param type the type of its expression
+ * @throws AlthingError `data.bad_derivation` if `bounds` or `missing` does not fit the type
+ */
+export function derivedFeature({ name, bounds, missing }: DerivedColumn, type: ValueType): FeatureColumn {
+	const refuse = (problem: string) => invalidDerivation(`derive.${name}`, problem);
+	if (type.kind === "category") {
+		if ((bounds ?? missing) !== undefined)
+			throw refuse(
+				"the expression gives a category, which takes neither `bounds` nor `missing`. Remove them.",
+			);
+		return { name, kind: "category", values: [...type.values] };
+	}
+	if (type.kind === "yes-no") {
+		if (bounds !== undefined)
+			throw refuse("the expression is a condition, which takes no `bounds`. Remove them.");
+		const fill = typeof missing === "boolean" ? (missing ? "yes" : "no") : (missing ?? "no");
+		if (fill === "yes" || fill === "no") return { name, kind: "yes-no", missing: fill };
+		throw refuse("the expression is a condition, so `missing` must be yes or no.");
+	}
+	const [least, largest] = bounds ?? [];
+	if (type.kind === "number") {
+		if (typeof least !== "number" || typeof largest !== "number")
+			throw refuse("the expression gives a number, which needs public bounds, such as `bounds: [0, 100]`.");
+		const fill = missing ?? (least + largest) / 2;
+		if (typeof fill !== "number" || fill < least || fill > largest)
+			throw refuse("`missing` must be a number within the bounds.");
+		return { name, kind: "number", bounds: [least, largest], missing: fill };
+	}
+	if (typeof least !== "string" || typeof largest !== "string")
+		throw refuse(
+			"the expression gives a date, which needs public bounds, such as `bounds: [1920-01-01, 2030-12-31]`.",
+		);
+	const fill = missing ?? middleDate(least, largest);
+	if (typeof fill !== "string" || fill < least || fill > largest)
+		throw refuse("`missing` must be a date within the bounds.");
+	return { name, kind: "date", bounds: [least, largest], missing: fill };
+}
+
+function middleDate(first: string, last: string): string {
+	return new Date(Math.floor((dayOf(first) + dayOf(last)) / 2) * DAY_MS).toISOString().slice(0, 10);
+}

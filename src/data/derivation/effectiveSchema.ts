@@ -1,0 +1,185 @@
+/**
+ * The effective schema of a job: its label and features, derived ones included, and the derivation that computes
+ * them from a registered dataset. It depends only on the registered schema and the job's keys.
+ */
+import { columnsOf, type FeatureColumn } from "../features/featureColumns.ts";
+import { caseless, normalText } from "../features/text.ts";
+import { type DatasetSchema, type Derivation, datasetSchemaShape, type RegisteredSchema } from "../schema.ts";
+import {
+	type CompiledDerivation,
+	compileDerivation,
+	invalidDerivation,
+	readableColumns,
+	withSources,
+} from "./compile.ts";
+import { derivedFeature } from "./derivedFeature.ts";
+import { type DerivationKeys, derivationKeysIn } from "./keys.ts";
+
+/** Decides the default features. A model must not see the sources of its label, and statistics may use any column. */
+export type ColumnUse = "model" | "statistics";
+
+type Columns = ReadonlyMap<string, FeatureColumn>;
+
+/** Returns the schema that a dataset is registered with, given that schema or an effective one. */
+export function registeredSchemaOf(schema: DatasetSchema): RegisteredSchema {
+	return schema.derivation?.from ?? schema;
+}
+
+/**
+ * Applies a job's keys to a registered schema. Without any key, the result is that schema itself.
+ * @throws AlthingError `data.bad_derivation`, `expression.invalid`, `expression.too_large`
+ */
+export function effectiveSchema(from: RegisteredSchema, keys: DerivationKeys, use: ColumnUse): DatasetSchema {
+	const [firstKey] = Object.keys(derivationKeysIn(keys) ?? {});
+	if (firstKey === undefined) return from;
+	requireNamedColumns(from, firstKey);
+	const derivation = canonicalDerivation(from, keys);
+	// Compile the stored text, so that a job whose canonical form exceeds a limit is refused before it runs.
+	const compiled = compileDerivation(derivation);
+	const derived = derivation.columns.map((one) => derivedFeature(one, compiled.derived.get(one.name)!.type));
+	const columns = new Map([...readableColumns(from), ...derived].map((column) => [column.name, column]));
+	const label = keys.label === undefined ? from.label : labelOf(from, named(columns, keys.label, "label"));
+	const features =
+		keys.features === undefined
+			? defaultFeatures(columns, unusedByDefault(from, label, compiled, use))
+			: listedFeatures(columns, keys.features, label);
+	const { name, key, person } = from;
+	return validSchema({
+		name,
+		label,
+		...(key === undefined ? {} : { key }),
+		...(person === undefined ? {} : { person }),
+		features: { scale: from.features.scale, columns: features },
+		derivation,
+	});
+}
+
+/** Returns keys from which {@link effectiveSchema} rebuilds this schema, for any use. None for a registered schema. */
+export function derivationKeysOf({ derivation, label, features }: DatasetSchema): DerivationKeys {
+	if (derivation === undefined) return {};
+	const { where, columns } = derivation;
+	return {
+		...(where === undefined ? {} : { where }),
+		...(columns.length === 0 ? {} : { derive: columns }),
+		...(label.kind === "none" ? {} : { label: normalText(label.column) }),
+		features: columnsOf(features).map(({ name }) => name),
+	};
+}
+
+/**
+ * Returns a schema with the names of the feature columns that its sources yield.
+ * @param registered the names in the registered file, which a positional schema does not state
+ */
+export function describedColumns(description: DatasetSchema, registered: readonly string[]) {
+	const isRegistered = description.derivation === undefined;
+	return {
+		description,
+		columns: isRegistered ? registered : columnsOf(description.features).map(({ name }) => name),
+	};
+}
+
+/** The name of a schema's label, as expressions spell it. */
+export function labelName({ label }: Pick<DatasetSchema, "label">): string | undefined {
+	return label.kind === "none" ? undefined : normalText(label.column);
+}
+
+function requireNamedColumns({ name, features }: RegisteredSchema, key: string): void {
+	if ("heldBy" in features)
+		throw invalidDerivation(
+			key,
+			`a trainer holds the records of "${name}", so the node cannot read their columns. Select rows and columns in the trainer.`,
+		);
+	if ("count" in features)
+		throw invalidDerivation(
+			key,
+			`schema "${name}" matches columns by position, so a name could mean another column at each organization. Register the dataset with named columns; \`althing data describe FILE\` drafts such a schema.`,
+		);
+}
+
+/** Approvers read the canonical text, in which comments and layout cannot hide anything. */
+function canonicalDerivation(from: RegisteredSchema, { where, derive = [] }: DerivationKeys): Derivation {
+	const compiled = compileDerivation({ from, where, columns: derive });
+	return {
+		from,
+		...(compiled.where && { where: compiled.where.text }),
+		columns: derive.map((column) => ({ ...column, expression: compiled.derived.get(column.name)!.text })),
+	};
+}
+
+/** Finds a column. Case is ignored unless it distinguishes two columns. */
+function named(columns: Columns, name: string, key: string): FeatureColumn {
+	const exact = columns.get(name);
+	if (exact !== undefined) return exact;
+	const [alike, second] = [...columns.values()].filter((column) => caseless(column.name) === caseless(name));
+	if (alike !== undefined && second === undefined) return alike;
+	throw invalidDerivation(
+		key,
+		`there is no column ${JSON.stringify(name)}. Name a feature or the label of the schema, or a derived column. Keys, the person and ignored columns cannot be used.`,
+	);
+}
+
+function labelOf(from: RegisteredSchema, column: FeatureColumn): DatasetSchema["label"] {
+	const { name } = column;
+	if (name === labelName(from)) return from.label;
+	switch (column.kind) {
+		case "number":
+			return { kind: "number", column: name, bounds: column.bounds };
+		case "yes-no":
+			return { kind: "class", column: name, classes: ["no", "yes"] };
+		case "category":
+			if (column.values.length < 2) throw invalidDerivation("label", `${name} needs at least two values.`);
+			return { kind: "class", column: name, classes: column.values };
+		case "date":
+			throw invalidDerivation(
+				"label",
+				`${name} is a date. Derive a number from it, such as a count of days.`,
+			);
+	}
+}
+
+function unusedByDefault(
+	from: RegisteredSchema,
+	label: DatasetSchema["label"],
+	compiled: CompiledDerivation,
+	use: ColumnUse,
+): ReadonlySet<string | undefined> {
+	const name = labelName({ label });
+	if (use === "statistics" || name === undefined) return new Set([name]);
+	return new Set([labelName(from), ...withSources(compiled, [name])]);
+}
+
+function defaultFeatures(columns: Columns, unused: ReadonlySet<string | undefined>): FeatureColumn[] {
+	const features = [...columns.values()].filter(({ name }) => !unused.has(name));
+	if (features.length > 0) return features;
+	throw invalidDerivation(
+		"features",
+		"no column is left besides the label and its sources. List the features.",
+	);
+}
+
+function listedFeatures(
+	columns: Columns,
+	names: readonly string[],
+	label: DatasetSchema["label"],
+): FeatureColumn[] {
+	const features = new Set<FeatureColumn>();
+	for (const column of names.values().map((name) => named(columns, name, "features"))) {
+		if (features.has(column))
+			throw invalidDerivation("features", `${column.name} is listed twice. List it once.`);
+		if (column.name === labelName({ label }))
+			throw invalidDerivation(
+				"features",
+				`${column.name} is the label. Remove it, or choose another data.label.`,
+			);
+		features.add(column);
+	}
+	return [...features];
+}
+
+/** Other nodes parse the signed schema, so it must be valid and already in the parser's normal form. */
+function validSchema(schema: DatasetSchema): DatasetSchema {
+	const parsed = datasetSchemaShape.safeParse(schema);
+	if (parsed.success) return parsed.data;
+	const { path, message } = parsed.error.issues[0]!;
+	throw invalidDerivation("derive", `the resulting schema is not valid at ${path.join(".")}: ${message}.`);
+}

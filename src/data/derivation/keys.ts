@@ -1,0 +1,90 @@
+/** The keys that select a cohort and derive columns, as jobs and queries state them. */
+import { z } from "zod";
+import { normalizedText } from "../features/text.ts";
+
+export const MAX_DERIVED_COLUMNS = 64;
+/** The limit on the characters of all expressions of one job. It bounds the work per row. */
+export const MAX_DERIVATION_LENGTH = 16_384;
+/** Models compute in float32, which ends at 3.4e38. */
+export const MAX_DERIVED_MAGNITUDE = 1e38;
+const MAX_NAME_LENGTH = 64;
+
+export const expressionKey = z.string().min(1).max(MAX_DERIVATION_LENGTH);
+
+const number = z.number().min(-MAX_DERIVED_MAGNITUDE).max(MAX_DERIVED_MAGNITUDE);
+const date = z.iso.date("must be a date such as 1980-12-31");
+
+const derivedColumn = z.strictObject({
+	expression: expressionKey.describe(
+		"SQL expression over the schema's columns and earlier derived columns. A condition gives a yes-no column, and texts or bins give a category.",
+	),
+	bounds: z
+		.union([z.tuple([number, number]), z.tuple([date, date])])
+		.refine(([least, largest]) => least < largest, "the lower bound must be below the upper one")
+		.optional()
+		.describe("Public minimum and maximum, required for a number or a date. Models clamp values to them."),
+	missing: z
+		.union([number, z.boolean(), z.enum(["yes", "no"]), date])
+		.optional()
+		.describe(
+			"Public value that replaces null in a model, next to an input that marks it as missing. The default is the middle of the bounds, or no.",
+		),
+});
+
+const namedColumn = derivedColumn.extend({
+	name: normalizedText
+		.pipe(
+			z
+				.string()
+				.max(MAX_NAME_LENGTH)
+				// Approvers read the name in their terminals.
+				.refine((name) => !/[\p{C}\p{Zl}\p{Zp}]/u.test(name), "must be one line of printable text"),
+		)
+		.describe("Name of the derived column."),
+});
+export type DerivedColumn = z.infer<typeof namedColumn>;
+
+/** Derived columns are stored as a list, because canonical encodings sort the keys of a mapping. */
+export const derivedColumns = z.array(namedColumn).max(MAX_DERIVED_COLUMNS);
+
+export const derivationKeys = z.strictObject({
+	where: expressionKey
+		.optional()
+		.describe(
+			"SQL condition that selects the cohort, such as `age > 50`. It may use derived columns. Rows for which it is false or null are left out.",
+		),
+	derive: z
+		.union([z.record(z.string(), derivedColumn), z.array(namedColumn)])
+		.transform((columns): z.input<typeof namedColumn>[] =>
+			Array.isArray(columns)
+				? columns
+				: Object.entries(columns).map(([name, column]) => ({ name, ...column })),
+		)
+		.pipe(derivedColumns.min(1))
+		.optional()
+		.describe(`Up to ${MAX_DERIVED_COLUMNS} columns that are computed from each row, by name and in order.`),
+	label: normalizedText
+		.optional()
+		.describe(
+			"The column to predict, from the schema or derived. Rows in which it is null or unlisted are left out. The default is the schema's label.",
+		),
+	features: z
+		.array(normalizedText)
+		.min(1)
+		.optional()
+		.describe(
+			"The columns to use, in order. By default, a model uses the schema's features and the derived columns, except the label and the columns that it is computed from. Statistics can use every column.",
+		),
+});
+export type DerivationKeys = z.infer<typeof derivationKeys>;
+
+/** Returns the keys that are set among those of `data`, or undefined if none is. */
+export function derivationKeysIn({
+	where,
+	derive,
+	label,
+	features,
+}: DerivationKeys): DerivationKeys | undefined {
+	const given = Object.entries({ where, derive, label, features }).filter(([, value]) => value !== undefined);
+	return given.length === 0 ? undefined : Object.fromEntries(given);
+}

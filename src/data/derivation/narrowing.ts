@@ -1,0 +1,61 @@
+/** Relates the derivation of an evaluation to that of the model which it evaluates. */
+import { isDeepStrictEqual } from "node:util";
+import type { Expression } from "../expressions/expression.ts";
+import type { DatasetSchema, Derivation } from "../schema.ts";
+import { compileDerivation } from "./compile.ts";
+import { derivationKeysOf } from "./effectiveSchema.ts";
+import { type DerivationKeys, derivationKeysIn } from "./keys.ts";
+
+/**
+ * Returns the keys of an evaluation: the model's, with its cohort narrowed by the evaluation's own `where`.
+ * @param model the schema that the model was trained with
+ * @throws AlthingError `data.bad_derivation`, `expression.*` if `where` is not a condition on the model's columns
+ */
+export function evaluationKeys(model: DatasetSchema, own: DerivationKeys): DerivationKeys {
+	const keys = { ...derivationKeysOf(model), ...derivationKeysIn(own) };
+	const { derivation } = model;
+	if (derivation?.where === undefined || own.where === undefined) return keys;
+	const { text } = compileDerivation({ ...derivation, where: own.where }).where!;
+	if (isWithin({ ...derivation, where: text }, derivation)) return keys;
+	return { ...keys, where: `(${derivation.where}) and (${text})` };
+}
+
+/** Whether a job computes all derived columns of a model in the same way, on its cohort or a part of it. */
+export function followsDerivation(
+	{ derivation: job }: DatasetSchema,
+	{ derivation: model }: DatasetSchema,
+): boolean {
+	if (model === undefined) return true;
+	if (job === undefined) return false;
+	const isComputed = (column: object) => job.columns.some((other) => isDeepStrictEqual(column, other));
+	return model.columns.every(isComputed) && isWithin(job, { ...job, where: model.where });
+}
+
+/** Whether one `where` repeats every condition that the other joins with `and`. Both read the same columns. */
+function isWithin(narrow: Derivation, wide: Derivation): boolean {
+	const ids = new Map<string, number>();
+	const [given, required] = [narrow, wide].map((one) => conjuncts(compileDerivation(one).where, ids));
+	return required!.isSubsetOf(given!);
+}
+
+/** @param ids numbers the subtrees, so that equal ones of different expressions get the same number */
+function conjuncts(condition: Expression | undefined, ids: Map<string, number>): Set<number> {
+	if (condition === undefined) return new Set();
+	const { steps } = condition;
+	const idOf: number[] = [];
+	for (const step of steps) {
+		const subtree = JSON.stringify(
+			"args" in step ? { ...step, args: step.args.map((at) => idOf[at]) } : step,
+		);
+		if (!ids.has(subtree)) ids.set(subtree, ids.size);
+		idOf.push(ids.get(subtree)!);
+	}
+	const reached = new Set([steps.length - 1]);
+	const found = new Set<number>();
+	for (const at of reached) {
+		const step = steps[at]!;
+		if (step.op === "and") for (const operand of step.args) reached.add(operand);
+		else found.add(idOf[at]!);
+	}
+	return found;
+}

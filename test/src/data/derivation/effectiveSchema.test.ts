@@ -1,0 +1,136 @@
+/** The effective schema that a job's keys give, and the keys that are refused. */
+import { expect, it } from "vitest";
+import { derivationFacts, sourceColumnsOf } from "../../../../src/data/derivation/derivationText.ts";
+import {
+	type ColumnUse,
+	derivationKeysOf,
+	effectiveSchema,
+} from "../../../../src/data/derivation/effectiveSchema.ts";
+import {
+	derivationKeys,
+	MAX_DERIVATION_LENGTH,
+	MAX_DERIVED_COLUMNS,
+} from "../../../../src/data/derivation/keys.ts";
+import { evaluationKeys, followsDerivation } from "../../../../src/data/derivation/narrowing.ts";
+import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
+import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
+import { ADMISSIONS, COHORT } from "./admissions.ts";
+
+const derived = (keys: object, use: ColumnUse = "model", from = ADMISSIONS) =>
+	effectiveSchema(from, derivationKeys.parse(keys), use);
+const names = ({ features }: DatasetSchema) => columnsOf(features).map(({ name }) => name);
+
+it("leaves a schema as it is without any key", () => {
+	expect(derived({})).toBe(ADMISSIONS);
+});
+
+it("gives the chosen label and features, and accepts null in a derived feature", () => {
+	const schema = derived(COHORT);
+	expect(schema.label).toEqual({ kind: "class", column: "ill", classes: ["no", "yes"] });
+	expect(names(schema)).toEqual(["age", "sex", "bmi"]);
+	expect(columnsOf(schema.features)[2]).toEqual({
+		name: "bmi",
+		kind: "number",
+		bounds: [10, 70],
+		missing: 40,
+	});
+	expect(schema).toMatchObject({ key: "visit", derivation: { from: ADMISSIONS } });
+	expect(derived(derivationKeysOf(schema), "statistics")).toEqual(schema);
+});
+
+it("hides the label's sources from a model by default, but not from statistics", () => {
+	const derive = [COHORT.derive![0], { name: "obese", expression: "bmi >= 30" }];
+	expect(names(derived({ derive, label: "obese" }))).toEqual(["age", "sex", "ward", "admitted"]);
+	expect(names(derived({ derive, label: "obese" }, "statistics"))).toEqual([
+		...names(ADMISSIONS),
+		"severity",
+		"bmi",
+	]);
+});
+
+it("takes any column as the label, and the registered label as a feature", () => {
+	const schema = derived({ label: "age", features: ["severity"] });
+	expect(schema.label).toEqual({ kind: "number", column: "age", bounds: [0, 100] });
+	expect(columnsOf(schema.features)).toEqual([
+		{ name: "severity", kind: "category", values: ["0", "1", "2"] },
+	]);
+	const { label: _, ...unlabeled } = ADMISSIONS;
+	expect(derived({ label: "Sex" }, "model", registeredSchemaShape.parse(unlabeled)).label).toEqual({
+		kind: "class",
+		column: "sex",
+		classes: ["F", "M"],
+	});
+});
+
+const one = (column: object) => ({ derive: { x: column } });
+
+it.each<[object, RegExp]>([
+	[{ where: "age" }, /data\.where: must be a condition/],
+	[{ where: "visit = 1" }, /data\.where: .*no column visit/],
+	[{ where: "notes is null" }, /no column notes/],
+	[{ features: ["visit"] }, /data\.features: there is no column "visit"/],
+	[{ features: ["age", "Age"] }, /listed twice/],
+	[{ features: ["severity"] }, /is the label/],
+	[{ label: "admitted" }, /is a date/],
+	[{ derive: { AGE: { expression: "age > 1" } } }, /another column has this name/],
+	[{ derive: { notes: { expression: "age > 1" } } }, /another column has this name/],
+	[{ derive: { a: { expression: "b" }, b: { expression: "age > 1" } } }, /data\.derive\.a: .*no column b/],
+	[one({ expression: "age * 2" }), /needs public bounds/],
+	[one({ expression: "admitted + 1", bounds: [0, 1] }), /gives a date/],
+	[one({ expression: "age * 2", bounds: [0, 1], missing: 2 }), /within the bounds/],
+	[one({ expression: "age > 2", bounds: [0, 1] }), /takes no `bounds`/],
+	[one({ expression: "age > 2", missing: 0 }), /yes or no/],
+	[one({ expression: "ward", missing: 0 }), /takes neither/],
+	[{ ...one({ expression: "'same'" }), label: "x" }, /at least two values/],
+])("refuses %j", (keys, message) => {
+	expect(() => derived(keys)).toThrow(message);
+});
+
+it.each([
+	[{ count: 2, bounds: [0, 1], scale: "unit" }, /matches columns by position/],
+	[{ heldBy: "trainer" }, /a trainer holds/],
+])("refuses the keys for the features %j", (features, message) => {
+	const from = registeredSchemaShape.parse({ name: "other", features });
+	expect(() => derived({ where: "true" }, "model", from)).toThrow(message);
+});
+
+it("limits the number of derived columns and their total length", () => {
+	const columns = (count: number, length = 0) => ({
+		derive: Array.from({ length: count }, (_, i) => ({
+			name: `c${i}`,
+			expression: "age > 1".padEnd(length),
+		})),
+	});
+	const longest = MAX_DERIVATION_LENGTH / MAX_DERIVED_COLUMNS;
+	expect(derived(columns(MAX_DERIVED_COLUMNS, longest)).derivation?.columns).toHaveLength(
+		MAX_DERIVED_COLUMNS,
+	);
+	expect(() => derived(columns(MAX_DERIVED_COLUMNS + 1))).toThrow(/64/);
+	expect(() => derived(columns(MAX_DERIVED_COLUMNS, longest + 1))).toThrow(/limit is 16384/);
+});
+
+it("states the cohort and columns, and the registered columns behind them", () => {
+	const schema = derived(COHORT);
+	expect(derivationFacts(schema).map(({ label, value }) => `${label}: ${value}`)).toEqual([
+		"cohort: rows where age > 50 and ward in ('cardiology', 'icu'), except those in which the label ill is null or unlisted",
+		"derived bmi: weight_kg / (height_m * height_m); bounds 10 to 70",
+		"derived ill: severity > 0",
+		"label: ill",
+		"features: age, sex, bmi",
+	]);
+	expect(sourceColumnsOf(schema)).toEqual(["age", "sex", "ward", "weight_kg", "height_m", "severity"]);
+	expect(sourceColumnsOf(schema, ["sex"])).toEqual(["age", "sex", "ward", "severity"]);
+});
+
+it("evaluates a model on its own cohort or a part of it", () => {
+	const model = derived(COHORT);
+	expect(derived(evaluationKeys(model, {}))).toEqual(model);
+	const keys = evaluationKeys(model, { where: "sex = 'F' or bmi > 30" });
+	expect(keys.where).toBe(`(${COHORT.where}) and (sex = 'F' or bmi > 30)`);
+	expect(evaluationKeys(model, keys)).toEqual(keys);
+	expect(followsDerivation(derived(keys), model)).toBe(true);
+	expect(followsDerivation(derived({ ...COHORT, where: `${COHORT.where} or sex = 'F'` }), model)).toBe(false);
+	const otherLabel = [COHORT.derive![0], { name: "ill", expression: "severity > 1" }];
+	expect(followsDerivation(derived({ ...COHORT, derive: otherLabel }), model)).toBe(false);
+	expect(followsDerivation(ADMISSIONS, model)).toBe(false);
+});
