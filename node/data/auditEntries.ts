@@ -4,7 +4,7 @@
  */
 
 import type { FactsOf, NewEntry } from "../../src/audit/entry.ts";
-import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
+import { idColumnsOf } from "../../src/data/features/keyColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { publicSizes } from "./publicSize.ts";
 import type { RegisteredDataset } from "./registered.ts";
@@ -41,11 +41,11 @@ export function dataUsed(
 	};
 }
 
-function extentOf(dataset: RegisteredDataset, { key, label, features } = dataset.description) {
+function extentOf(dataset: RegisteredDataset, { key, person, label, features } = dataset.description) {
 	const { trainingRows, heldOutRows } = publicSizes(dataset);
 	// Names come only from the schema, because the first line of a headerless file is a record.
 	const named = [
-		...keyColumnsOf({ key }),
+		...idColumnsOf({ key, person }),
 		...(label.kind === "none" ? [] : [label.column]),
 		...("columns" in features ? features.columns.map(({ name }) => name) : []),
 	];
@@ -55,5 +55,6 @@ function extentOf(dataset: RegisteredDataset, { key, label, features } = dataset
 		columns,
 		...(furtherColumns > 0 ? { furtherColumns } : {}),
 		recordsAtMost: trainingRows + heldOutRows,
+		...(dataset.description.person === undefined ? {} : { unit: "person" as const }),
 	};
 }

@@ -8,11 +8,13 @@ import { columnOrderWarning } from "../../src/data/schema.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { Dataset, DatasetDetail } from "../api/data/datasets.ts";
+import { unitsOf } from "./publicSize.ts";
 import { locationOf, type RegisteredDataset, trainerOf } from "./registered.ts";
 
 /** Returns the summary view. The RPC layer uses `capacity` to derive the sizes that a data scientist sees. */
 export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacity?: number } {
-	const { label, features } = dataset.description;
+	const { label, features, person } = dataset.description;
+	const units = unitsOf(dataset);
 	const location = locationOf(dataset);
 	const sheet = location?.kind === "csv" ? location.format?.sheet?.name : undefined;
 	return {
@@ -22,6 +24,7 @@ export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacit
 		description: dataset.source,
 		rows: dataset.trainingRows + dataset.heldOutRows,
 		heldOutRows: dataset.heldOutRows,
+		...(person && { persons: units.trainingRows + units.heldOutRows, heldOutPersons: units.heldOutRows }),
 		features: columnsOf(features).length,
 		...(dataset.capacity === undefined ? {} : { capacity: dataset.capacity }),
 		...(dataset.streamed === undefined ? {} : { streamed: true }),
@@ -47,7 +50,7 @@ export function detailOf(
 	},
 ): DatasetDetail {
 	const { summary, jobs, isForDataScientist = false, reading = false } = about;
-	const { label, key } = dataset.description;
+	const { label, key, person } = dataset.description;
 	const formats = about.isForOperator ? locationOf(dataset)?.formats : undefined;
 	const stated = about.isForOperator ? dataset.stated : statedForOthers(dataset);
 	// Files with a built-in schema have a known column order.
@@ -65,6 +68,7 @@ export function detailOf(
 			...dataset.columns.map((name) => ({ name, kind: "feature" })),
 			...(label.kind === "none" ? [] : [{ name: label.column, kind: `label (${label.kind})` }]),
 			...keyColumnsOf({ key }).map((name) => ({ name, kind: "key" })),
+			...(person === undefined ? [] : [{ name: person, kind: "person" }]),
 		],
 		records: dataset.description as unknown as JsonObject,
 		jobs: [...jobs],
@@ -110,14 +114,15 @@ function uncomparedWarning(dataset: RegisteredDataset): string[] {
 	];
 }
 
-function budgetWarning({ name, account, overlaps, budgetChosen }: RegisteredDataset): string[] {
+function budgetWarning({ name, account, overlaps, budgetChosen, persons }: RegisteredDataset): string[] {
 	if (budgetChosen)
 		return [
 			`The operator assigned it to budget ${account ?? name}. That budget does not count what other budgets spend on the same records.`,
 		];
+	const shared = persons === undefined ? "records" : "persons";
 	if (overlaps !== undefined)
 		return [
-			`Its records overlap those of dataset ${overlaps}, and it shares its budget (${account}): a charge to either counts against both. If they are different records, remove it and add it again with \`--budget-of ${name} --reason TEXT\`.`,
+			`Its ${shared} overlap those of dataset ${overlaps}, and it shares its budget (${account}): a charge to either counts against both. If they are different ${shared}, remove it and add it again with \`--budget-of ${name} --reason TEXT\`.`,
 		];
 	return account === undefined
 		? []
@@ -130,6 +135,11 @@ function warned(doubt: string): string {
 	return `${doubt}, so nothing can be learned from it. Check the column's unit and the schema.`;
 }
 
-function plain({ rows, columns, unseenClasses }: DataSummary): NonNullable<DatasetDetail["summary"]> {
-	return { rows, columns: [...columns], unseenClasses: [...unseenClasses] };
+function plain({
+	rows,
+	columns,
+	persons,
+	unseenClasses,
+}: DataSummary): NonNullable<DatasetDetail["summary"]> {
+	return { rows, columns: [...columns], ...(persons && { persons }), unseenClasses: [...unseenClasses] };
 }

@@ -14,7 +14,7 @@ type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;
 type Counted = Sizes & Pick<RegisteredDataset, "capacity" | "split" | "persons">;
 
 /** Returns the exact number of privacy units in each part: persons, or else rows. */
-function unitsOf({ trainingRows, heldOutRows, persons }: Counted): Sizes {
+export function unitsOf({ trainingRows, heldOutRows, persons }: Counted): Sizes {
 	return { trainingRows: persons?.training ?? trainingRows, heldOutRows: persons?.heldOut ?? heldOutRows };
 }
 

@@ -2,15 +2,20 @@
 
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import type { RepeatedKeys } from "../../src/data/survey/repeatedKeys.ts";
+import { personAdvice } from "./describing/repeatedIds.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
 import { type RegisteredDataset, splitKind } from "./registered.ts";
 
 /** Far outside the error of the sketch's estimate of distinct rows. */
 const MIN_DISTINCT_SHARE = 0.75;
 
-export function repeatedKeyWarning(column: string, { keys, maxRows, isPartial }: RepeatedKeys): string {
+export function repeatedKeyWarning(
+	columns: readonly string[],
+	{ keys, maxRows, isPartial }: RepeatedKeys,
+): string {
 	const atLeast = isPartial ? "at least " : "";
-	return `The key "${column}" repeats: ${atLeast}${keys} ${keys === 1 ? "key has" : "keys have"} more than one row, and the most frequent has ${atLeast}${maxRows}. Epsilon covers one row, not one person: a person with k rows loses up to k times the stated epsilon, at a larger delta (group privacy). Counts are of rows, and jobs that join records by key refuse repeated keys. To protect persons, keep one row for each key, or divide epsilon by the largest number of rows that a person can have.`;
+	const advice = personAdvice(columns.length === 1 ? columns[0]! : "COLUMN");
+	return `The key "${columns.join(", ")}" repeats: ${atLeast}${keys} ${keys === 1 ? "key has" : "keys have"} more than one row, and the most frequent has ${atLeast}${maxRows}. Jobs that join records by key refuse repeated keys. ${advice}`;
 }
 
 /** @param earlier the registration whose split the dataset continues */

@@ -11,14 +11,16 @@ import type { ModelDetail } from "../api/jobs/models.ts";
 import type { TrainerView } from "../api/jobs/trainers.ts";
 import { publicSizes } from "../data/publicSize.ts";
 
-/** Replaces both counts with values that depend only on the dataset's public sizes. */
+/** Replaces all counts with values that depend only on the dataset's public sizes. */
 export function withRoundedCounts<Shown extends Dataset & { readonly capacity?: number }>(
 	dataset: Shown,
 ): Shown {
-	const { rows, heldOutRows, capacity } = dataset;
+	const { persons, capacity } = dataset;
+	const [rows, heldOutRows] = [persons ?? dataset.rows, dataset.heldOutPersons ?? dataset.heldOutRows];
 	const sizes = publicSizes({ trainingRows: rows - heldOutRows, heldOutRows, capacity });
 	const total = capacity ?? roundedCount(sizes.trainingRows + sizes.heldOutRows);
-	return { ...dataset, rows: total, heldOutRows: sizes.heldOutRows };
+	const ofPersons = persons === undefined ? {} : { persons: total, heldOutPersons: sizes.heldOutRows };
+	return { ...dataset, rows: total, heldOutRows: sizes.heldOutRows, ...ofPersons };
 }
 
 /** Replaces a trainer's record count with the public size of its registered dataset, if there is one. */

@@ -10,8 +10,15 @@ export const dataset = z.object({
 	path: z.string(),
 	/** The name of the catalog schema, or `inline`. */
 	description: z.string(),
+	/**
+	 * If the schema names a person, these two repeat `persons` and `heldOutPersons` for a data scientist, who must not
+	 * learn the number of rows, and for a trainer's dataset.
+	 */
 	rows: count,
 	heldOutRows: count,
+	/** The number of persons in all and in the test set, if the schema names a person. */
+	persons: count.optional(),
+	heldOutPersons: count.optional(),
 	features: count,
 	/** Number of classes; absent for regression. */
 	classes: count.optional(),
@@ -66,6 +73,8 @@ export const datasetDetail = dataset.extend({
 						.optional(),
 				}),
 			),
+			/** The number of persons, and the median and maximum of rows per person. */
+			persons: z.object({ count, medianRows: count, maxRows: count }).optional(),
 			unseenClasses: z.array(z.string()),
 		})
 		.optional(),

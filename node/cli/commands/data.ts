@@ -1,7 +1,7 @@
 /** `althing data`: registers, inspects and removes datasets. */
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
-import type { DatasetDetail } from "../../api/data/datasets.ts";
+import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
 import { parseInteger, sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, printable, table } from "../common/text.ts";
@@ -13,6 +13,7 @@ export function registerData(program: Command, bind: Bind): void {
 	bind<
 		FormatFlags & {
 			description: string;
+			person?: string;
 			stream?: true;
 			table?: string;
 			credentials?: string;
@@ -31,9 +32,10 @@ export function registerData(program: Command, bind: Bind): void {
 				"--schema, --description <name|file>",
 				"schema of the columns: a catalog name or a YAML file",
 			)
+			.option("--person <column>", "column that identifies persons, as `person` in the schema does")
 			.option(
 				"--stream",
-				"stream the data instead of loading it into memory; large files are always streamed",
+				"stream the data instead of loading it into memory; large files without a person column are always streamed",
 			)
 			.option("--table <table>", "table or view to read from postgres://HOST/DATABASE, as [SCHEMA.]TABLE")
 			.option("--credentials <file>", "YAML file with Postgres or S3 credentials (mode 0600)")
@@ -43,7 +45,7 @@ export function registerData(program: Command, bind: Bind): void {
 			.addOption(sheetOption())
 			.option(
 				"--capacity <records>",
-				"public upper bound on the record count; PSI pads to it, so a large value costs time (default: the size, rounded up)",
+				"public upper bound on the number of records, or of persons if the schema names them; PSI pads to it, so a large value costs time (default: the size, rounded up)",
 				parseInteger,
 			)
 			.option(
@@ -58,7 +60,7 @@ export function registerData(program: Command, bind: Bind): void {
 			.option("--accept", "register the data even if its values do not seem to match the schema"),
 		async ({ client, out }, [name = "", path = ""], options) => {
 			const { addDataset, namedSchema } = await import("../data/addDataset.ts");
-			const description = await namedSchema(options.description);
+			const description = await namedSchema(options.description, options.person);
 			const node = await client();
 			const stream = options.stream ?? false;
 			const isAddress = /^[a-z][a-z0-9]*:\/\//.test(path);
@@ -85,6 +87,7 @@ export function registerData(program: Command, bind: Bind): void {
 	bind<{
 		name?: string;
 		label?: string;
+		person?: string;
 		output?: string;
 		decimal?: "point" | "comma";
 		sheet?: string;
@@ -95,6 +98,7 @@ export function registerData(program: Command, bind: Bind): void {
 			.description("draft a schema from a file's columns, for you to complete")
 			.option("--name <name>", "name of the schema (default: the file's name)")
 			.option("--label <column>", "column that models will predict")
+			.option("--person <column>", "column that identifies persons")
 			.option(
 				"--output <file>",
 				"write the schema to this file; on a terminal, the command prompts for details",
@@ -118,14 +122,24 @@ export function registerData(program: Command, bind: Bind): void {
 
 	bind(data.command("ls").description("list datasets"), async ({ client, out }) => {
 		const answer = await (await client()).call("data.list", {});
+		const hasPersons = answer.datasets.some(({ persons }) => persons !== undefined);
 		out.result(answer, ({ datasets }) =>
 			table(
-				["NAME", "SCHEMA", "ROWS", "TEST ROWS", "FEATURES", "CLASSES", "PATH"],
+				[
+					"NAME",
+					"SCHEMA",
+					"ROWS",
+					"TEST ROWS",
+					...(hasPersons ? ["PERSONS"] : []),
+					"FEATURES",
+					"CLASSES",
+					"PATH",
+				],
 				datasets.map((set) => [
 					set.name,
 					set.description,
-					set.rows,
-					set.heldOutRows,
+					...(hasRowCounts(set) ? [set.rows, set.heldOutRows] : [undefined, undefined]),
+					...(hasPersons ? [set.persons] : []),
 					set.features,
 					set.classes,
 					set.path,
@@ -152,6 +166,11 @@ export function registerData(program: Command, bind: Bind): void {
 	);
 }
 
+/** Where the number of rows is hidden or unknown, `rows` repeats the number of persons. */
+function hasRowCounts({ rows, persons }: Dataset): boolean {
+	return rows !== persons;
+}
+
 function datasetText(set: DatasetDetail): string {
 	const columns = table(
 		["COLUMN", "KIND"],
@@ -162,8 +181,18 @@ function datasetText(set: DatasetDetail): string {
 		["dataset", set.name],
 		["path", set.path],
 		["schema", set.description],
-		["rows", set.rows],
-		["test rows", set.heldOutRows],
+		...(hasRowCounts(set)
+			? ([
+					["rows", set.rows],
+					["test rows", set.heldOutRows],
+				] as const)
+			: []),
+		...(set.persons === undefined
+			? []
+			: ([
+					["persons", set.persons],
+					["test persons", set.heldOutPersons],
+				] as const)),
 		["read", set.streamed ? "streamed" : "in memory"],
 		...(set.safeHarbor ? ([["de-identified", "under HIPAA Safe Harbor"]] as const) : []),
 		["features", set.features],
@@ -198,7 +227,12 @@ const FINDINGS = [
 ] as const;
 
 /** Formats exact counts, which only the person who adds the dataset may see. */
-function summaryText({ rows, columns, unseenClasses }: NonNullable<DatasetDetail["summary"]>): string {
+function summaryText({
+	rows,
+	columns,
+	persons,
+	unseenClasses,
+}: NonNullable<DatasetDetail["summary"]>): string {
 	const cells = table(
 		["COLUMN", "KIND", "MISSING", "INVALID", "OUT OF BOUNDS"],
 		columns.map(({ name, kind, missing, unreadable, outside }) => [name, kind, missing, unreadable, outside]),
@@ -211,5 +245,9 @@ function summaryText({ rows, columns, unseenClasses }: NonNullable<DatasetDetail
 		),
 	);
 	const lines = places.length === 0 ? "" : `\n${places.join("")}`;
-	return `Exact counts for ${rows} records (do not share):\n${cells}${lines}${unseen}`;
+	const perPerson =
+		persons === undefined
+			? ""
+			: `\n\nPersons: ${persons.count}. Rows per person: median ${persons.medianRows}, maximum ${persons.maxRows}.`;
+	return `Exact counts for ${rows} records (do not share):\n${cells}${lines}${unseen}${perPerson}`;
 }

@@ -1,5 +1,6 @@
 /** Registers a dataset from the command line. */
 import { setTimeout } from "node:timers/promises";
+import { AlthingError } from "../../../crypto/error.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -9,12 +10,31 @@ const POLL_MS = 250;
 
 /**
  * Resolves `--schema` to a catalog name or the contents of a schema file.
- * @throws AlthingError as `readSchemaFile`
+ * @param person the value of `--person`
+ * @throws AlthingError as `readSchemaFile`, and `usage.invalid` if the schema cannot have this person
  */
-export async function namedSchema(option: string): Promise<string | JsonObject> {
-	if (!/[/\\]|\.(ya?ml|json)$/i.test(option)) return option;
-	const { readSchemaFile } = await import("./schemaFile.ts");
-	return (await readSchemaFile(option)).written;
+export async function namedSchema(option: string, person?: string): Promise<string | JsonObject> {
+	if (/[/\\]|\.(ya?ml|json)$/i.test(option)) {
+		const { readSchemaFile } = await import("./schemaFile.ts");
+		const { written } = await readSchemaFile(option);
+		return person === undefined ? written : withPerson(written, person);
+	}
+	if (person === undefined) return option;
+	throw new AlthingError(
+		"usage.invalid",
+		"--person needs a schema file. The built-in schemas have no person column.",
+	);
+}
+
+/** Returns the schema that other organizations get by moving the column from `ignore` to `person`. */
+function withPerson({ ignore, ...schema }: JsonObject, person: string): JsonObject {
+	if ((schema.person ?? person) !== person)
+		throw new AlthingError(
+			"usage.invalid",
+			`The schema already names "${String(schema.person)}" as the person. Omit --person, or correct the schema.`,
+		);
+	const others = Array.isArray(ignore) ? ignore.filter((name) => name !== person) : [];
+	return { ...schema, person, ...(others.length === 0 ? {} : { ignore: others }) };
 }
 
 /**

@@ -12,12 +12,14 @@ import {
 	type SchemaChoice,
 	unitIn,
 } from "../../data/describing/proposal.ts";
+import { repeatedIdWarning } from "../../data/describing/repeatedIds.ts";
 import type { Output } from "../common/output.ts";
 import { askSchema } from "./describeWizard.ts";
 
 export interface DescribeOptions {
 	readonly name?: string;
 	readonly label?: string;
+	readonly person?: string;
 	readonly output?: string;
 	readonly decimal?: "point" | "comma";
 	readonly sheet?: string;
@@ -26,29 +28,36 @@ export interface DescribeOptions {
 
 /**
  * Returns the draft schema and whether it is complete. Also writes it to `output`, if given.
- * @throws AlthingError `data.*`, `usage.no_such_column`, `usage.file_exists`
+ * @throws AlthingError `data.*`, `usage.no_such_column`, `usage.invalid`, `usage.file_exists`
  */
 export async function describeFile(
 	path: string,
 	options: DescribeOptions,
 	out: Output,
 ): Promise<{ readonly text: string; readonly isComplete: boolean }> {
-	const { label, output, force = false } = options;
+	const { label, person, output, force = false } = options;
 	const {
 		columns: looks,
 		hasHeader,
 		warnings,
 	} = await lookInto({ path, sheet: options.sheet }, options.decimal);
 	for (const warning of warnings) out.note(`warning: ${warning}`);
-	if (label !== undefined && !looks.some(({ name }) => name === label))
+	const absent = [label, person].find(
+		(column) => column !== undefined && !looks.some(({ name }) => name === column),
+	);
+	if (absent !== undefined)
 		throw new AlthingError(
 			"usage.no_such_column",
-			`${path} has no column "${label}". It has: ${looks.map(({ name }) => name).join(", ")}.`,
-			{ path, column: label },
+			`${path} has no column "${absent}". It has: ${looks.map(({ name }) => name).join(", ")}.`,
+			{ path, column: absent },
 		);
+	if (person !== undefined && person === label)
+		throw new AlthingError("usage.invalid", "--person and --label must name different columns.");
 	const name = options.name ?? nameFrom(path);
 	const isTerminal = process.stdin.isTTY === true && process.stderr.isTTY === true && !out.json;
 	const choice = isTerminal ? await asked() : unasked();
+	if (choice.person === undefined)
+		for (const look of looks) if (look.isRepeatedId) out.note(`warning: ${repeatedIdWarning(look.name)}`);
 	const text = proposalText({
 		...choice,
 		columnOrder: hasHeader ? undefined : looks.map((look) => look.name),
@@ -61,10 +70,12 @@ export async function describeFile(
 	return { text, isComplete: openIn(parse(text)).length === 0 };
 
 	function unasked(): SchemaChoice {
-		const told = looks.find((look) => look.name === label) ?? likelyLabel(looks);
+		const told =
+			looks.find((look) => look.name === label) ?? likelyLabel(looks.filter((look) => look.name !== person));
 		return {
 			name,
 			label: { kind: told?.isMeasured ? "number" : "class", column: told?.name ?? "FILL" },
+			person,
 			columns: looks.map((look) => ({ ...look, unit: unitIn(look.name) })),
 		};
 	}
@@ -72,7 +83,7 @@ export async function describeFile(
 	async function asked(): Promise<SchemaChoice> {
 		const terminal = createInterface({ input: process.stdin, output: process.stderr });
 		try {
-			return await askSchema(name, looks, (question) => terminal.question(question), label);
+			return await askSchema(name, looks, (question) => terminal.question(question), options);
 		} finally {
 			terminal.close();
 		}

@@ -9,21 +9,41 @@ const KINDS = ["number", "category", "yes-no", "date", "ignore"] as const;
 
 /**
  * Prompts for each column. Skipped answers remain as placeholders in the file.
- * @param label the label column, if already chosen
+ * @param chosen the label and person columns, if they are already chosen
  */
 export async function askSchema(
 	name: string,
 	looks: readonly ColumnLook[],
 	ask: Ask,
-	label?: string,
+	chosen: { readonly label?: string | undefined; readonly person?: string | undefined } = {},
 ): Promise<SchemaChoice> {
 	await ask(
 		"Your answers become public: every member of the federation can read the schema, and models include it.\nAnswer from public knowledge, never by looking at the records. Press Enter to skip a question. [Enter] ",
 	);
-	const told = await labelOf(looks, ask, label);
+	const person =
+		chosen.person ??
+		(await personOf(
+			looks.filter((look) => look.name !== chosen.label),
+			ask,
+		));
+	const others = looks.filter((look) => look.name !== person);
+	const told = await labelOf(others, ask, chosen.label);
 	const columns: ColumnChoice[] = [];
-	for (const look of looks) if (look.name !== told.column) columns.push(await columnOf(look, ask));
-	return { name, label: told, columns };
+	for (const look of others) if (look.name !== told.column) columns.push(await columnOf(look, ask));
+	return { name, label: told, person, columns };
+}
+
+const NO_PERSON = "none";
+
+async function personOf(looks: readonly ColumnLook[], ask: Ask): Promise<string | undefined> {
+	const likely = looks.find(({ isRepeatedId }) => isRepeatedId)?.name ?? NO_PERSON;
+	const question = `If a person can have several rows, which column identifies the person? Otherwise, type ${NO_PERSON}. [${likely}] `;
+	const { column } = await until(ask, question, (answer) => {
+		const typed = answer || likely;
+		if (typed === NO_PERSON) return { column: undefined };
+		return looks.some((look) => look.name === typed) ? { column: typed } : undefined;
+	});
+	return column;
 }
 
 async function labelOf(

@@ -39,8 +39,11 @@ export async function assignBudget(
 	const hasMoved = before?.uncompared !== undefined && read.twin?.budgetChosen === true;
 	// Records that are already registered expose nothing new, even if they overlap other datasets.
 	const original = isUnchanged && !hasMoved ? before : read.twin;
+	const { person } = read.dataset.description;
+	// The same records under a new person column may have persons that another account covers.
+	const hasNewPersons = person !== undefined && person !== original?.description.person;
 	const { matches, uncompared }: Found =
-		original === undefined || budgetOf !== undefined
+		original === undefined || budgetOf !== undefined || hasNewPersons
 			? await index.find(read.dataset, read.sketch)
 			: { matches: [{ dataset: original.name, account: accountOf(original) }], uncompared: [] };
 	const sameAs = chooseBudget(name, { matches, twin: read.twin }, override, lookup);
@@ -49,6 +52,7 @@ export async function assignBudget(
 		dealing,
 		sameAs,
 		...(budgetOf === name ? { separate: true } : {}),
+		...(person === undefined ? {} : { unit: "person" }),
 	});
 	const others = matches.map(({ dataset }) => dataset).filter((other) => other !== name);
 	const overlaps = original === undefined ? (before?.overlaps ?? others[0]) : original.overlaps;

@@ -1,6 +1,7 @@
-/** Finds the datasets, current or removed, whose records a new one overlaps. */
+/** Finds the datasets, current or removed, whose records or persons a new one overlaps. */
 import { hasCode } from "../../../crypto/error.ts";
 import type { Store } from "../../store/index.ts";
+import { sharesPersons } from "../overlap/personSketch.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import { accountOf, locationOf, type RegisteredDataset, trainerOf } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
@@ -82,6 +83,7 @@ export class RecordIndex {
 			if (!isSettled(account)) matches.set(account, { dataset, account });
 		};
 		for (const other of opaque) if (hasSameSource(other, added)) note(other.name, accountOf(other));
+		for (const { dataset, account } of await this.withSamePersons(sketch)) note(dataset, account);
 		const batch: (Match & { readonly sketch: Sketch })[] = [];
 		const compareBatch = async () => {
 			const compared = batch.splice(0);
@@ -106,6 +108,15 @@ export class RecordIndex {
 				note(other.name, accountOf(other));
 		const uncompared = opaque.filter((other) => !matches.has(accountOf(other))).map(({ name }) => name);
 		return { matches: [...matches.values()], uncompared };
+	}
+
+	/** Finds the datasets of which some version shares person ids with a sketch. */
+	async withSamePersons({ persons }: Sketch): Promise<Match[]> {
+		const matches: Match[] = [];
+		if (persons === undefined) return matches;
+		for await (const { ids, ...match } of this.#sketches.persons())
+			if (sharesPersons(ids, persons)) matches.push(match);
+		return matches;
 	}
 
 	add(dataset: RegisteredDataset, sketch: Sketch): Promise<void> {
@@ -200,7 +211,14 @@ function registrationId({ name, addedAt }: RegisteredDataset): string {
 /** Release 0.1 stored no content digest, so the registration time distinguishes its versions. */
 function recordsOf(dataset: RegisteredDataset): SketchedRecords {
 	const { name, addedAt, content = addedAt, fingerprint } = dataset;
-	return { dataset: name, account: accountOf(dataset), content, ...(fingerprint && { fingerprint }) };
+	const { person } = dataset.description;
+	return {
+		dataset: name,
+		account: accountOf(dataset),
+		content,
+		...(fingerprint && { fingerprint }),
+		...(person && { person }),
+	};
 }
 
 function hasSameSource(one: RegisteredDataset, other: RegisteredDataset): boolean {

@@ -1,5 +1,5 @@
 /**
- * Stores sketches in the node's encrypted store. Row digests are in the journal, so they are backed up and
+ * Stores sketches in the node's encrypted store. Row and person digests are in the journal, so they are backed up and
  * last as long as the budgets. A sketch's detail is a sample of records. It is stored only in the index, so
  * backups exclude it and an erasure can delete it.
  */
@@ -8,7 +8,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Collection, Store } from "../../store/index.ts";
-import type { Sketch } from "../overlap/sketch.ts";
+import type { PersonSketch, Sketch } from "../overlap/sketch.ts";
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array, "must be bytes");
 
@@ -25,6 +25,8 @@ const sketchSchema = z.strictObject({
 	threshold: z.int(),
 	digests: bytes,
 	counts: bytes,
+	persons: z.strictObject({ threshold: z.int(), digests: bytes }).optional(),
+	person: z.string().optional(),
 });
 
 const detailSchema = z.strictObject({
@@ -45,6 +47,8 @@ export interface SketchedRecords {
 	readonly content: string;
 	/** The records' fingerprint. Absent if an earlier release registered them. */
 	readonly fingerprint?: string | undefined;
+	/** The person column. The same content is sketched once for each, so that no id is forgotten. */
+	readonly person?: string | undefined;
 }
 
 export class SketchStore {
@@ -71,9 +75,10 @@ export class SketchStore {
 
 	async put(records: SketchedRecords, sketch: Sketch): Promise<void> {
 		const id = await this.#idOf(records);
-		const { columns, threshold, digests, counts, detail } = sketch;
+		const { columns, threshold, digests, counts, detail, persons } = sketch;
 		const sample = { threshold, digests: bytesOf(digests), counts: bytesOf(counts) };
-		await this.#sketches.put(id, { ...records, columns: [...columns], ...sample });
+		const ids = persons && { persons: { ...persons, digests: bytesOf(persons.digests) } };
+		await this.#sketches.put(id, { ...records, columns: [...columns], ...sample, ...ids });
 		if (detail !== undefined)
 			await this.#details.put(id, { tokens: bytesOf(detail.tokens), profiles: [...detail.profiles] });
 	}
@@ -104,6 +109,15 @@ export class SketchStore {
 		}
 	}
 
+	/** Yields the person ids of each version that has them. */
+	async *persons(): AsyncGenerator<
+		Pick<SketchedRecords, "dataset" | "account"> & { readonly ids: PersonSketch }
+	> {
+		for await (const [, { dataset, account, persons }] of this.#sketches.entries())
+			if (persons !== undefined)
+				yield { dataset, account, ids: { ...persons, digests: new Float64Array(bufferOf(persons.digests)) } };
+	}
+
 	/** Deletes the sampled cells of every dataset registered under a name or an account. Safe to repeat. */
 	async erase({ dataset, account }: Omit<SketchedRecords, "content">): Promise<void> {
 		for (const [id, stored] of await Array.fromAsync(this.#sketches.entries())) {
@@ -114,8 +128,9 @@ export class SketchStore {
 	}
 
 	/** Keys of a collection are not encrypted, and a content fingerprint reveals the exact number of records. */
-	async #idOf({ dataset, content }: SketchedRecords): Promise<string> {
-		return `${dataset}/${toHex(hashFields("althing/sketch-id/1", await this.key(), content)).slice(0, 32)}`;
+	async #idOf({ dataset, content, person }: SketchedRecords): Promise<string> {
+		const version = person === undefined ? [content] : [content, person];
+		return `${dataset}/${toHex(hashFields("althing/sketch-id/1", await this.key(), ...version)).slice(0, 32)}`;
 	}
 }
 

@@ -17,6 +17,7 @@ import { openTable } from "../sources/fileSource.ts";
 import { type FileLocation, recognized, type UnreadFile } from "../sources/location.ts";
 import { isIdentifierName } from "./identifiers.ts";
 import { WORDS } from "./publicWords.ts";
+import { isRepeatedId } from "./repeatedIds.ts";
 
 export interface ColumnLook {
 	readonly name: string;
@@ -28,6 +29,8 @@ export interface ColumnLook {
 	readonly words?: { readonly yes: string; readonly no: string };
 	/** Whether the numbers look continuous, so that a label would be regressed and not classified. */
 	readonly isMeasured: boolean;
+	/** Set if the column seems to identify persons who have several rows. Its kind is then `names`. */
+	readonly isRepeatedId?: true;
 }
 
 export type NamedFile = Pick<UnreadFile, "path" | "sheet">;
@@ -127,6 +130,7 @@ export function lookOf(
 	const readsAll = (code: (text: string) => number) => texts.every((text) => Number.isFinite(code(text)));
 	const look = { name, hasGaps: present.length < cells.size, isMeasured: false };
 	if (texts.length === 0) return { ...look, kind: "category" };
+	if (isRepeatedId(name, cells)) return { ...look, kind: "names", isRepeatedId: true };
 	// All cells are distinct, and the name suggests an identifier.
 	const isKey =
 		texts.length === records &&

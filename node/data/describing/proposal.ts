@@ -34,6 +34,7 @@ export interface SchemaChoice {
 				readonly bounds?: readonly [number, number] | undefined;
 		  }
 		| { readonly kind: "class"; readonly column: string; readonly classes?: readonly string[] | undefined };
+	readonly person?: string | undefined;
 	readonly columns: readonly ColumnChoice[];
 	/** Set for a file without a header. */
 	readonly columnOrder?: readonly string[] | undefined;
@@ -48,15 +49,17 @@ const ABOUT = ` Dataset schema. All participating organizations need these colum
    missing  the value used for an empty cell, or ${MIDDLE} for the midpoint of the bounds; omit it to reject such records`;
 
 /** Returns the schema template as commented YAML. */
-export function proposalText({ name, label, columns, columnOrder }: SchemaChoice): string {
-	const features = columns.filter(({ name: column, kind }) => kind !== "names" && column !== label.column);
-	const ignored = columns.filter(({ name: column, kind }) => kind === "names" && column !== label.column);
+export function proposalText({ name, label, person, columns, columnOrder }: SchemaChoice): string {
+	const others = columns.filter(({ name: column }) => column !== label.column && column !== person);
+	const features = others.filter(({ kind }) => kind !== "names");
+	const ignored = others.filter(({ kind }) => kind === "names");
 	const document = new Document({
 		name,
 		label:
 			label.kind === "number"
 				? { kind: "number", column: label.column, bounds: label.bounds ?? [FILL, FILL] }
 				: { kind: "class", column: label.column, classes: label.classes ?? FILL },
+		...(person === undefined ? {} : { person }),
 		features: {
 			scale: "symmetric",
 			columns: Object.fromEntries(features.map((column) => [column.name, described(column)])),
@@ -67,6 +70,7 @@ export function proposalText({ name, label, columns, columnOrder }: SchemaChoice
 	document.commentBefore = ABOUT;
 	comment(document, ["label", "column"], " the column to predict");
 	if (label.kind === "class") comment(document, ["label", "classes"], " as spelled in the files: [no, yes]");
+	comment(document, ["person"], " epsilon covers all rows with the same value");
 	comment(document, ["ignore"], " never used as model inputs");
 	comment(document, ["columnOrder"], " the file has no header: to rename a column, change it here and above");
 	visit(document, {

@@ -10,7 +10,7 @@ import { keyReader, Projection } from "./projection.ts";
 import { DIGEST_RANGE, rowHash, type Sketch, type SourceLayout, Tokenizer } from "./sketch.ts";
 
 /** Two tables share a budget if they overlap in at least this fraction of the smaller table's records. */
-const MIN_OVERLAP = 0.2;
+export const MIN_OVERLAP = 0.2;
 /** Two samples are conclusive only if this many of their rows would match at {@link MIN_OVERLAP}. */
 const MIN_EXPECTED_MATCHES = 100;
 /** Pairings of columns that a pass tries for each earlier table. */

@@ -30,7 +30,12 @@ export interface Sketch {
 	readonly counts: Float64Array;
 	/** Absent after an erasure or a restore: only whole rows can be compared then. */
 	readonly detail?: SketchDetail | undefined;
+	/** Present if the schema names a person. */
+	readonly persons?: PersonSketch | undefined;
 }
+
+/** The keyed hashes of all person ids that hash below `threshold`, ascending (personSketch.ts). */
+export type PersonSketch = Pick<Sketch, "threshold" | "digests">;
 
 /**
  * Anyone with the key can invert a token, so this part of a sketch is as sensitive as the sampled records.

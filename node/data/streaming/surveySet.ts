@@ -14,10 +14,12 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isLegacySplit, splitterOf } from "../../../src/data/split/split.ts";
 import { SplitSurvey } from "../../../src/data/split/splitSurvey.ts";
 import { type DataSummary, surveyRecords, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
-import { KeyTally } from "../../../src/data/survey/repeatedKeys.ts";
+import { KeyTally, type RepeatedKeys } from "../../../src/data/survey/repeatedKeys.ts";
 import { unusable } from "../../../src/data/survey/unusableRecords.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import { repeatedIdsIn, repeatedIdWarning } from "../describing/repeatedIds.ts";
 import { headerlessWarning } from "../files/textWarnings.ts";
+import { PersonSketchBuilder } from "../overlap/personSketch.ts";
 import { SketchBuilder } from "../overlap/sketch.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
 import { examined, openLocation } from "../sources/openLocation.ts";
@@ -36,6 +38,8 @@ export async function surveySet(set: SurveyedSet, signal: AbortSignal): Promise<
 	return { ...surveyed, summary: withWarnings(surveyed.summary, warnings) };
 }
 
+type Parts = Pick<Surveyed, "split" | "dealtBy" | "heldOutRows" | "occurrences" | "persons">;
+
 async function surveyAt(
 	location: StreamedLocation,
 	set: SurveyedSet,
@@ -48,6 +52,8 @@ async function surveyAt(
 		const splitSurvey = new SplitSurvey(split);
 		const rawSplitter = kind === "raw" ? splitterOf(split, source, description) : undefined;
 		const personSurvey = kind === "person" ? new PersonSurvey(split) : undefined;
+		const personSketch =
+			description.person === undefined ? undefined : sketchKey && new PersonSketchBuilder(sketchKey);
 		const keys = new KeyTally();
 		let rawHeldOutRows = 0;
 		let sketch: SketchBuilder | undefined;
@@ -57,6 +63,7 @@ async function surveyAt(
 			sketch?.add(raw, rows);
 			splitSurvey.add(chunk);
 			personSurvey?.add(chunk);
+			personSketch?.add(chunk);
 			if (description.person === undefined) keys.add(chunk.keys ?? []);
 			for (let row = 0; row < rows; row++) if (rawSplitter?.isHeldOut(chunk, row)) rawHeldOutRows++;
 		});
@@ -65,45 +72,54 @@ async function surveyAt(
 		const allColumns = digestOfNames(source.allColumns);
 		const cellColumns = digestOfNames(source.cellColumns ?? source.allColumns);
 		const byPerson = personSurvey?.finish();
-		const parts = byPerson
-			? {
-					split: kind,
-					dealtBy: digestOfNames([caseless(description.person!)]),
-					heldOutRows: byPerson.heldOutRows,
-					persons: byPerson.persons,
-				}
-			: isLegacySplit(kind)
-				? {
-						split: kind,
-						dealtBy: allColumns,
-						heldOutRows:
-							kind === "raw" ? rawHeldOutRows : await heldOutOfScaled(source, description, key, signal),
-					}
-				: {
-						split: found.kind,
-						dealtBy: cellColumns,
-						heldOutRows: found.heldOutRows,
-						occurrences: { assignment: found.assignment, repeatedRows: found.repeatedRows },
-					};
+		const parts = async (): Promise<Parts> => {
+			if (byPerson !== undefined) {
+				const { heldOutRows, persons } = byPerson;
+				return { split: kind, dealtBy: digestOfNames([caseless(description.person!)]), heldOutRows, persons };
+			}
+			if (isLegacySplit(kind)) {
+				const heldOutRows =
+					kind === "raw" ? rawHeldOutRows : await heldOutOfScaled(source, description, key, signal);
+				return { split: kind, dealtBy: allColumns, heldOutRows };
+			}
+			const { heldOutRows, assignment, repeatedRows } = found;
+			return {
+				split: found.kind,
+				dealtBy: cellColumns,
+				heldOutRows,
+				occurrences: { assignment, repeatedRows },
+			};
+		};
+		const counted = await parts();
+		const isWarned = description.person === undefined && set.known === undefined;
+		const warnings = isWarned ? await repetitionWarnings(source, description, keys.finish(), signal) : [];
 		// The file must not have changed while it was counted.
 		await requireUnchanged(location);
-		const repeated = keys.finish();
 		return {
 			location,
 			columns: source.columns,
-			...parts,
+			...counted,
 			content: `${allColumns}/${summary.rows}/${content}`,
 			fingerprint: `${cellColumns}/${summary.rows}/${found.fingerprint}`,
-			trainingRows: summary.rows - parts.heldOutRows,
-			summary: withWarnings(
-				{ ...summary, ...(byPerson && { persons: byPerson.summary }) },
-				repeated ? [repeatedKeyWarning(keyColumnsOf(description).join(", "), repeated)] : [],
-			),
-			sketch: sketch?.finish(),
+			trainingRows: summary.rows - counted.heldOutRows,
+			summary: withWarnings({ ...summary, ...(byPerson && { persons: byPerson.summary }) }, warnings),
+			sketch: sketch && { ...sketch.finish(), ...(personSketch && { persons: personSketch.finish() }) },
 		};
 	} finally {
 		await source.close();
 	}
+}
+
+/** Warns about signs that persons have several rows. It may leave a pass over the source unfinished. */
+async function repetitionWarnings(
+	source: RecordSource,
+	description: DatasetSchema,
+	repeatedKeys: RepeatedKeys | undefined,
+	signal: AbortSignal,
+): Promise<string[]> {
+	const key = keyColumnsOf(description);
+	const ids = await repeatedIdsIn(source, description, key.length === 1 ? key : [], signal);
+	return [...(repeatedKeys ? [repeatedKeyWarning(key, repeatedKeys)] : []), ...ids.map(repeatedIdWarning)];
 }
 
 function digestOfNames(names: readonly string[] = []): string {

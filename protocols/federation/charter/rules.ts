@@ -81,7 +81,9 @@ export const rulesSchema = z.strictObject({
 				.int()
 				.min(0)
 				.default(0)
-				.describe("The minimum number of records that a participant must have."),
+				.describe(
+					"The minimum number of records that a participant must have. If the schema names a person, it counts persons.",
+				),
 		})
 		.prefault({})
 		.describe("Requirements on each participant's dataset."),

@@ -4,6 +4,8 @@ import { count, label } from "./facts.ts";
 
 /** The public size: the declared capacity, or the record count rounded up. */
 const recordsAtMost = count;
+/** Present if the schema names a person. `recordsAtMost` then counts persons, not rows. */
+const unit = z.literal("person").optional();
 /** The names of the schema's columns. No other columns are used. */
 const columns = z.array(label);
 /** The number of further columns, which are positional or too numerous to name. */
@@ -15,6 +17,7 @@ export const dataEntries = {
 			columns,
 			furtherColumns,
 			recordsAtMost,
+			unit,
 			/** The budget account that the dataset is charged to. */
 			account: label,
 			/** Whether the dataset is declared de-identified under HIPAA's safe harbor. */
@@ -38,6 +41,7 @@ export const dataEntries = {
 			columns,
 			furtherColumns,
 			recordsAtMost,
+			unit,
 		})
 		.describe("Records are about to be read. For a job, this is logged each time it starts or resumes."),
 	"data.removed": z.object({}).describe("A dataset was removed. Its budget is kept."),

@@ -7,6 +7,7 @@ import type { PostgresTable } from "../../../node/data/sources/postgres/postgres
 import { openPostgres } from "../../../node/data/sources/postgres/postgresSource.ts";
 import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { ColumnChunk } from "../../../src/data/columns.ts";
+import { personHashes } from "../../../src/data/persons/personIds.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { SETTINGS } from "./reading.ts";
 import { type Script, type ScriptedPostgres, scriptedPostgres } from "./scriptedPostgres.ts";
@@ -102,6 +103,19 @@ describe("a Postgres table", () => {
 			),
 		);
 		expect(server.statements.every((statement) => !statement.includes("pa'ss"))).toBe(true);
+	});
+
+	it("has the persons of its CSV export, and refuses a row without one", async () => {
+		const columns = [["id", "numeric"], ...table.columns] as const;
+		const personsOf = async (id: string | null) => {
+			const { address } = await serve({ table: { columns, rows: [[id, "7", "a", "0.1"]] } });
+			const source = await openPostgres(address, { ...description, person: "id" });
+			return (await Array.fromAsync(source.chunks()).finally(() => source.close()))[0]!.persons;
+		};
+		expect(await personsOf("17.000")).toEqual(
+			personHashes(["17"], { source: "", name: "", type: "text" }, 0),
+		);
+		expect((await failure(() => personsOf(null))).code).toBe("data.missing_person");
 	});
 
 	it("has row names that are no part of a record, as its CSV export has", async () => {

@@ -136,6 +136,7 @@ describe("althing data describe", () => {
 		];
 		const answers: [RegExp, string][] = [
 			[/become public/, ""],
+			[/which column identifies the person\?.*\[none\]/, ""],
 			[/Which column is the label that models will predict\? \[outcome\]/, "ward 7"],
 			[/invalid answer/, ""],
 			[/outcome: all classes/, "home, died"],

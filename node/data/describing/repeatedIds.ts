@@ -1,0 +1,117 @@
+/**
+ * Recognizes a column that seems to identify persons with several rows, by its name and its values. This is a
+ * heuristic, so it only ever causes a warning.
+ */
+import { hash } from "node:crypto";
+import { chunksUntil } from "../../../src/data/batches/streamedPass.ts";
+import type { RecordSource } from "../../../src/data/columns.ts";
+import { caseless } from "../../../src/data/features/text.ts";
+import { matchesNobody } from "../../../src/data/keys/fields.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { BottomK } from "../overlap/bottomK.ts";
+
+const ID_WORD = "(?:id|identifier|uuid|guid|key|no|nr|nbr|num|number|nummer|ref|hash|pseudonym)";
+const PERSON_WORD =
+	"(?:patient(?:en)?|pat|pt|person(?:en)?|subject|subj|participant|respondent|individual|member|customer|cust|client|kunden?|user|employee|student|borrower|policyholder|beneficiary|cardholder|donor)";
+const PERSON_NAME = new RegExp(
+	`(?:^| )(?:${PERSON_WORD} ?(?:${ID_WORD}|name|code)|id ${PERSON_WORD}|u?subjid|pid|mrn|ssn|nhs ?${ID_WORD}|e ?mail(?: address)?|pseudonym)$|^${PERSON_WORD}$`,
+);
+const ID_NAME = /(?:^| )(?:id|identifier|uuid|guid)$/;
+/** Things that have ids and many rows, but whose privacy is not at stake. */
+const OTHER_NAME =
+	/(?:^| )(?:ward|hospital|clinic|site|center|centre|facility|department|dept|unit|branch|store|shop|merchant|product|item|sku|category|type|class|source|region|district|county|city|country|zip|postal|postcode|provider|doctor|physician|drug|diagnosis|diag|icd\d*|code|concept|batch|lot|study|trial|school)(?: |$)/;
+/** UUIDs, long hexadecimal digests, email addresses, and serial numbers with a prefix such as `P-00123`. */
+const ID_VALUE =
+	/^(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|(?=\d*[a-f])[\da-f]{16,128}|[^\s@]{1,64}@[^\s@]{1,255}|[a-z]{1,8}[-_]?\d{5,20})$/i;
+
+/** With fewer distinct values, a column is taken for a category, depending on how clear its name is. */
+const MIN_NAMED_PERSONS = 8;
+const MIN_UNNAMED_PERSONS = 30;
+/** Without a clear name, this share of the values must repeat, so that a few duplicate rows raise no alarm. */
+const MIN_REPEATED_SHARE = 0.05;
+/** The distinct values of a column that a pass counts. */
+const SAMPLED_VALUES = 8192;
+const SAMPLE_RANGE = 2 ** 48;
+
+/** Splits `PatientID` and `patient_id` into the same lowercase words. */
+function wordsOf(name: string): string {
+	const spaced = name.replace(/(\p{Ll})(\p{Lu})/gu, "$1 $2").replace(/[^\p{L}\p{N}]+/gu, " ");
+	return spaced.trim().toLowerCase();
+}
+
+function hintOf(name: string): "person" | "other" | "id" | undefined {
+	const words = wordsOf(name);
+	if (PERSON_NAME.test(words)) return "person";
+	if (OTHER_NAME.test(words)) return "other";
+	return ID_NAME.test(words) ? "id" : undefined;
+}
+
+function hasIdValues(texts: readonly string[]): boolean {
+	const present = texts.filter((text) => !matchesNobody(text));
+	return present.filter((text) => ID_VALUE.test(text.trim())).length > 0.9 * present.length;
+}
+
+/** @param cells the number of rows with each distinct text, or with each of a uniform sample of the texts */
+export function isRepeatedId(name: string, cells: ReadonlyMap<string, number>): boolean {
+	const hint = hintOf(name);
+	if (hint === "other" || cells.size < MIN_NAMED_PERSONS) return false;
+	if (hint === undefined && !hasIdValues([...cells.keys()].slice(0, 100))) return false;
+	const repeated = [...cells].filter(([text, rows]) => rows > 1 && !matchesNobody(text)).length;
+	if (hint === "person") return repeated > 0;
+	return cells.size >= MIN_UNNAMED_PERSONS && repeated >= MIN_REPEATED_SHARE * cells.size;
+}
+
+/** Says why a repeated id matters, and what to write. */
+export function personAdvice(column: string): string {
+	const written = /^[A-Za-z_]\w*$/.test(column) ? column : JSON.stringify(column);
+	return `Epsilon covers one row, not one person, and the guarantee for a person weakens quickly with their number of rows. To protect persons, write \`person: ${written}\` in the schema, or pass --person ${written}.`;
+}
+
+export function repeatedIdWarning(column: string): string {
+	return `Column "${column}" looks like an identifier that occurs in several rows, but the schema names no person. ${personAdvice(column)}`;
+}
+
+/**
+ * Finds a source's repeated identifiers in a pass of its own, which ends as soon as no column is a candidate. A
+ * feature is a candidate only by its name, and the label never is.
+ * @param excluded columns to leave out
+ * @returns the names of the columns
+ * @throws AlthingError `data.*`
+ */
+export async function repeatedIdsIn(
+	source: RecordSource,
+	{ label }: DatasetSchema,
+	excluded: readonly string[],
+	signal: AbortSignal,
+): Promise<string[]> {
+	const { texts } = source;
+	if (texts === undefined) return [];
+	const skipped = new Set([...excluded, ...(label.kind === "none" ? [] : [label.column])].map(caseless));
+	const features = new Set(source.columns.map(caseless));
+	const columns = texts.columns.flatMap(({ name, holds, isRowNames }, place) => {
+		const hint = hintOf(name);
+		const mayHaveIds = hint !== undefined || (holds === "texts" && !features.has(caseless(name)));
+		if (!mayHaveIds || hint === "other" || isRowNames || skipped.has(caseless(name))) return [];
+		return [{ name, place, hint, sample: new BottomK<string>(SAMPLED_VALUES, SAMPLE_RANGE) }];
+	});
+	if (columns.length === 0) return [];
+	const chunks = () => texts.chunks(columns.map(({ place }) => place));
+	let candidates: [index: number, column: (typeof columns)[number]][] | undefined;
+	for await (const cells of chunksUntil(
+		{ name: source.name, interrupt: () => source.interrupt(), chunks },
+		signal,
+	)) {
+		candidates ??= [...columns.entries()].filter(
+			([i, { hint }]) => hint !== undefined || hasIdValues(cells[i]!),
+		);
+		if (candidates.length === 0) break;
+		for (const [i, { sample }] of candidates)
+			for (const text of cells[i]!)
+				sample.add(Number.parseInt(hash("sha256", text).slice(0, 12), 16), () => text);
+	}
+	return columns
+		.filter(({ name, sample }) =>
+			isRepeatedId(name, new Map(sample.sample().map(({ item, count }) => [item, count]))),
+		)
+		.map(({ name }) => name);
+}

@@ -1,0 +1,42 @@
+/** Keyed bottom-k sample of a table's person ids. It recognizes the same persons in tables that share no row. */
+import type { ColumnChunk } from "../../../src/data/columns.ts";
+import { type PersonHash, personHash } from "../../../src/data/persons/personHash.ts";
+import { BottomK } from "./bottomK.ts";
+import { MIN_OVERLAP } from "./overlap.ts";
+import { DIGEST_RANGE, type PersonSketch } from "./sketch.ts";
+
+/** 256 KiB of digests. */
+const MAX_PERSONS = 32_768;
+
+export class PersonSketchBuilder {
+	readonly #hash: PersonHash;
+	readonly #sample: BottomK<undefined>;
+
+	/** @param key the node's secret 32-byte sketch key */
+	constructor(key: Uint8Array, maxPersons = MAX_PERSONS) {
+		this.#hash = personHash("althing/sketch-persons/1", key);
+		this.#sample = new BottomK(maxPersons, DIGEST_RANGE);
+	}
+
+	add(chunk: Pick<ColumnChunk, "rows" | "persons">): void {
+		const nothing = () => undefined;
+		for (let row = 0; row < chunk.rows; row++) this.#sample.add(this.#hash(chunk, row), nothing);
+	}
+
+	finish(): PersonSketch {
+		const digests = Float64Array.from(this.#sample.sample(), ({ hash }) => hash);
+		return { threshold: this.#sample.threshold, digests };
+	}
+}
+
+/**
+ * Whether two tables share at least {@link MIN_OVERLAP} of the smaller one's persons. Below the lower threshold both
+ * samples are complete, so the answer is exact for tables of up to 32,768 persons, and an estimate for larger ones.
+ */
+export function sharesPersons(one: PersonSketch, other: PersonSketch): boolean {
+	const threshold = Math.min(one.threshold, other.threshold);
+	const sampled = ({ digests }: PersonSketch) => new Set(digests.filter((digest) => digest < threshold));
+	const [first, second] = [sampled(one), sampled(other)];
+	const shared = first.intersection(second).size;
+	return shared > 0 && shared / Math.min(first.size, second.size) >= MIN_OVERLAP;
+}
