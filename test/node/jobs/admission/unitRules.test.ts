@@ -1,0 +1,133 @@
+/** The unit of privacy at submission and acceptance, and in what an approver or a model's user reads. */
+import { describe, expect, it } from "vitest";
+import { requireCharter } from "../../../../node/jobs/admission/acceptance.ts";
+import { costsOf, outlookOf, refusalByBudget } from "../../../../node/jobs/admission/budgetOutlook.ts";
+import { cardFacts } from "../../../../node/models/card.ts";
+import type { LoadedModel } from "../../../../node/models/recordedModels.ts";
+import { rulesSchema } from "../../../../protocols/federation/index.ts";
+import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
+import { unitRefusalByPolicy } from "../../../../src/jobs/keys/unitRules.ts";
+import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
+import { charter, judge, keys, spec } from "../judging.ts";
+
+type Job = ReturnType<typeof spec>;
+
+function withPersonColumn(job: Job): Job {
+	return { ...job, data: { ...job.data, description: { ...job.data.description, person: "patient" } } };
+}
+
+const perRecord = spec();
+const perClient = { ...perRecord, privacy: { ...perRecord.privacy, unit: "client" } } as Job;
+const withoutNoise: Job = { ...perRecord, privacy: { mechanism: "none" } };
+const perPerson = (sitesPerPerson = 1) =>
+	withPersonColumn({
+		...perRecord,
+		privacy: { ...perRecord.privacy, unit: "person", sitesPerPerson },
+	} as Job);
+
+const ANY_NOISE = { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] };
+const submitting =
+	(job: Job, rule = {}) =>
+	() =>
+		requireCharter(job, charter({ privacyFloor: { ...ANY_NOISE, ...rule } }));
+
+describe("a job's unit and its schema", () => {
+	it("must agree at submission", () => {
+		expect(submitting(withPersonColumn(perRecord))).toThrow(/Add `privacy.unit: person`/);
+		expect(submitting({ ...perPerson(), data: perRecord.data })).toThrow(/names no person column/);
+		for (const job of [perPerson(), perRecord, withPersonColumn(perClient), withPersonColumn(withoutNoise)])
+			expect(submitting(job)).not.toThrow();
+	});
+
+	it("must agree with this organization's own schema too", async () => {
+		expect(await judge({ spec: perPerson() })).toMatchObject({
+			code: "policy.unit",
+			reason: expect.stringContaining("names no person column"),
+		});
+	});
+});
+
+describe("a rule that requires the person", () => {
+	it("refuses records and clients in a charter, and leaves jobs without noise to other rules", () => {
+		const rule = { privacyUnit: "person" };
+		for (const job of [perRecord, perClient])
+			expect(submitting(job, rule)).toThrow(/privacyFloor.privacyUnit/);
+		for (const job of [perPerson(), withoutNoise]) expect(submitting(job, rule)).not.toThrow();
+	});
+
+	it("sets a minimum of sitesPerPerson", () => {
+		const rule = { minimumSitesPerPerson: 3 };
+		for (const job of [perPerson(2), perRecord, perClient])
+			expect(submitting(job, rule)).toThrow(/at least 3 \(privacyFloor.minimumSitesPerPerson\)/);
+		expect(submitting(perPerson(3), rule)).not.toThrow();
+	});
+
+	it("is named in a refusal by policy", async () => {
+		expect(await judge({ policy: { privacyUnit: "person" } })).toMatchObject({
+			code: "policy.unit",
+			reason: "our policy requires privacy.unit person (policy.privacyUnit)",
+		});
+		expect(await judge({ policy: { privacyUnit: "record" } })).toEqual({ decision: "accept" });
+	});
+
+	it("asks for no other organizations in a local release", () => {
+		const [protects, policy] = [{ person: { sitesPerPerson: 1 } }, { minimumSitesPerPerson: 2 }];
+		expect(unitRefusalByPolicy(protects, policy, true)).toBeUndefined();
+		expect(unitRefusalByPolicy(protects, policy, false)?.reason).toContain("policy.minimumSitesPerPerson");
+	});
+
+	it("adds no key to a charter without it", () => {
+		const keysOfFloor = ["maximumEpsilon", "maximumDelta", "techniques", "requireDifferentialPrivacy"];
+		expect(Object.keys(rulesSchema.parse({}).privacyFloor)).toEqual(keysOfFloor);
+	});
+});
+
+it("an account for persons refuses a job per record before approval", () => {
+	const ledger = new BudgetLedger();
+	const stamp = { at: "2026-01-02T03:04:05.000Z", by: "test" };
+	const rules = {
+		epsilonLimit: 9,
+		deltaLimit: 1e-5,
+		composition: "adaptive",
+		children: "sequential",
+	} as const;
+	ledger.prepareChange({ type: "open", account: "visits", kind: "dataset", ...rules }, stamp);
+	ledger.prepareChange({ type: "unit", account: "visits", unit: "person" }, stamp);
+	const asked = (protects: Parameters<typeof costsOf>[1]) => ({
+		...{ dataset: "visits", jobId: "job", analyst: keys[0]!.peer, at: stamp.at },
+		costs: costsOf({ total: [{ partition: "train", event: gaussian(3) }] }, protects),
+	});
+	const [person, client] = [asked({ person: { sitesPerPerson: 1 } }), asked({ coversOrganization: true })];
+	expect(refusalByBudget(ledger, asked({}))?.code).toBe("budget.unit");
+	expect([person, client].map((job) => refusalByBudget(ledger, job))).toEqual([undefined, undefined]);
+	expect([person, client].map((job) => outlookOf(ledger, job)?.unit)).toEqual(["person", "mixed"]);
+});
+
+describe("the unit and its assumption", () => {
+	const cardOf = (job: Job, participants = 5) => {
+		const hashes = { canonicalHash: "ab".repeat(32), resultHash: "cd".repeat(32) };
+		const record = { round: 5, metrics: { participants, parameterCount: 650, ...hashes } };
+		return cardFacts({ job: { name: "digits" }, spec: job, record } as unknown as LoadedModel);
+	};
+
+	it("are in the disclosure statement", () => {
+		const { summary, items } = stateDisclosure(perPerson(2), { nameOf: String });
+		expect(summary).toBe("epsilon 4 per person");
+		const noised = items.filter(({ protection }) => protection === "differential_privacy");
+		expect(noised).not.toEqual([]);
+		for (const { assumes, protectionText } of noised) {
+			expect(protectionText).toContain("per person");
+			expect(assumes.filter((text) => /more than 2 .*sitesPerPerson/.test(text))).toHaveLength(1);
+		}
+		expect(stateDisclosure(perRecord, { nameOf: String }).summary).toBe("epsilon 4");
+	});
+
+	it("are on the model card", () => {
+		const { privacy, limits } = cardOf(perPerson());
+		expect(privacy).toMatchObject([{ unit: "all rows of one person added or removed" }]);
+		expect(limits.join()).toContain("Assumption: no person has rows at more than 1 of the participants");
+		expect(cardOf(perPerson(), 1).limits.join()).not.toContain("sitesPerPerson");
+		expect(cardOf(perRecord).privacy).toMatchObject([{ unit: "one record added or removed" }]);
+	});
+});
