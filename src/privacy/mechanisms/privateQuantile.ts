@@ -23,6 +23,10 @@ export interface QuantileRequest {
 	readonly fraction: number;
 	/** Public bounds, to which values are clamped. */
 	readonly bounds: readonly [least: number, largest: number];
+	/** The number of grid cells between the bounds; 2^20 by default. */
+	readonly gridCells?: number;
+	/** The maximum number of values in which neighbors differ; 1 by default. It multiplies the sensitivity. */
+	readonly valuesPerUnit?: number;
 }
 
 export interface PrivateQuantile {
@@ -34,14 +38,12 @@ export interface PrivateQuantile {
 	select(values: Float64Array): number;
 }
 
-/** The number of grid cells between the bounds. */
-const CELLS = 2 ** 20;
 /** The number of score units per rank. */
 const RANK_STEPS = 10_000;
 
 /** @throws AlthingError `privacy.bad_epsilon`, `privacy.bad_bounds`, `privacy.bad_fraction` */
 export function privateQuantile(
-	{ epsilon, fraction, bounds: [least, largest] }: QuantileRequest,
+	{ epsilon, fraction, bounds: [least, largest], gridCells = 2 ** 20, valuesPerUnit = 1 }: QuantileRequest,
 	words: RandomWords = new RandomWords(),
 ): PrivateQuantile {
 	const width = largest - least;
@@ -58,42 +60,42 @@ export function privateQuantile(
 		);
 	}
 	const steps = Math.max(1, Math.min(RANK_STEPS - 1, Math.round(fraction * RANK_STEPS)));
-	const sensitivity = Math.max(steps, RANK_STEPS - steps);
+	const sensitivity = valuesPerUnit * Math.max(steps, RANK_STEPS - steps);
 	const mechanism = exponentialMechanism({ epsilon, sensitivity, monotone: false }, words);
 	return {
 		event: mechanism.event,
-		// McSherry, Talwar 2007, Thm. 6: P[score < best - t] <= CELLS exp(-eta t), eta = epsilon / (2 sensitivity).
-		rankError95: ((2 * sensitivity) / RANK_STEPS / epsilon) * Math.log(CELLS / 0.05),
+		// McSherry, Talwar 2007, Thm. 6: P[score < best - t] <= cells exp(-eta t), eta = epsilon / (2 sensitivity).
+		rankError95: ((2 * sensitivity) / RANK_STEPS / epsilon) * Math.log(gridCells / 0.05),
 		select: (values) => {
-			const cells = Float64Array.from(values, (value) => cellOf((value - least) / width)).sort();
-			const runs = runsOf(cells, steps);
+			const cells = Float64Array.from(values, (value) => cellOf((value - least) / width, gridCells)).sort();
+			const runs = runsOf(cells, steps, gridCells);
 			// The runs depend on the records; the mechanism chooses among the cells, which are public.
 			const cell = runMechanism(
 				{ name: "quantile", sensitivity, norm: "max", parameter: epsilon },
-				() => scoresOfCells(runs),
+				() => scoresOfCells(runs, gridCells),
 				() => {
 					const run = mechanism.select(runs.scores, runs.lengths);
 					return runs.starts[run]! + words.belowNumber(runs.lengths[run]!);
 				},
 			);
-			return least + (width * (cell + 0.5)) / CELLS;
+			return least + (width * (cell + 0.5)) / gridCells;
 		},
 	};
 }
 
-function scoresOfCells({ starts, lengths, scores }: ReturnType<typeof runsOf>): Float64Array {
-	const all = new Float64Array(CELLS);
+function scoresOfCells({ starts, lengths, scores }: ReturnType<typeof runsOf>, gridCells: number): Float64Array {
+	const all = new Float64Array(gridCells);
 	for (const [run, start] of starts.entries()) all.fill(scores[run]!, start, start + lengths[run]!);
 	return all;
 }
 
-function cellOf(share: number): number {
+function cellOf(share: number, gridCells: number): number {
 	// NaN, which the data readers never produce, maps to the lowest cell.
-	return share > 0 ? Math.min(CELLS - 1, Math.floor(share * CELLS)) : 0;
+	return share > 0 ? Math.min(gridCells - 1, Math.floor(share * gridCells)) : 0;
 }
 
 /** Splits the grid into runs of cells with the same ranks, given the records' sorted cells. */
-function runsOf(cells: Float64Array, fractionSteps: number) {
+function runsOf(cells: Float64Array, fractionSteps: number, gridCells: number) {
 	const wanted = fractionSteps * cells.length;
 	const starts: number[] = [];
 	const lengths: number[] = [];
@@ -114,6 +116,6 @@ function runsOf(cells: Float64Array, fractionSteps: number) {
 		push(cell, cell + 1, first, next);
 		start = cell + 1;
 	}
-	push(start, CELLS, cells.length, cells.length);
+	push(start, gridCells, cells.length, cells.length);
 	return { starts, lengths: Float64Array.from(lengths), scores };
 }

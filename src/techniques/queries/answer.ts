@@ -1,12 +1,14 @@
 /** Turns the noisy sum into a query's answer. This is post-processing, so it costs no privacy. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Bounds } from "../../data/features/featureColumns.ts";
+import type { ContributionBounds } from "../../jobs/keys/contributionBounds.ts";
 import type { AnswerWarning } from "../../jobs/results/answerWarnings.ts";
 import { countEstimate, type Estimate, gaussianLaw, linearEstimate, type NoiseLaw } from "./estimate.ts";
 import { sumScale, VALUE_ROUNDING } from "./localVector.ts";
 import { type MomentAnswer, meanAnswer, varianceAnswer } from "./moments.ts";
 import type { QueryPlan } from "./plan.ts";
 import { type QuantilesAnswer, quantilesAnswer } from "./quantiles.ts";
+import { type RowCountsAnswer, rowCountsAnswer } from "./rowCounts.ts";
 import type { QuerySpec } from "./spec.ts";
 import {
 	type ContingencyAnswer,
@@ -20,6 +22,8 @@ import {
 export interface Caveats {
 	/** The bounds that the column's values were clamped to. */
 	readonly clampedTo?: Bounds;
+	/** Present if the unit of privacy is the person: the bounds on each person's contribution. */
+	readonly person?: ContributionBounds;
 	readonly warnings?: readonly AnswerWarning[];
 }
 
@@ -27,6 +31,8 @@ export type QueryAnswer = Caveats & Estimates;
 
 type Estimates =
 	| { readonly kind: "count"; readonly count: Estimate }
+	| { readonly kind: "persons"; readonly persons: Estimate }
+	| RowCountsAnswer
 	| { readonly kind: "sum"; readonly sum: Estimate }
 	| MomentAnswer<"mean">
 	| MomentAnswer<"variance">
@@ -65,7 +71,7 @@ export function releaseQuery(
 
 /**
  * @param values the noisy vector in records: what one record can add to a coordinate is 1
- * @param maxRecords public bound on the records in the sum, each of whose values was rounded
+ * @param maxRecords public bound on the records or persons in the sum, each of whose values was rounded
  */
 export function answerFrom(
 	spec: QuerySpec,
@@ -76,6 +82,10 @@ export function answerFrom(
 	switch (spec.kind) {
 		case "count":
 			return { kind: "count", count: countEstimate(law, values[0]!) };
+		case "persons":
+			return { kind: "persons", persons: countEstimate(law, values[0]!) };
+		case "rowsPerPerson":
+			return rowCountsAnswer(spec.fractions, law, values);
 		case "sum": {
 			const scale = sumScale(spec);
 			const estimate = linearEstimate(law, {

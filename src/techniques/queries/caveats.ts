@@ -2,6 +2,7 @@
 
 import { type Bounds, columnsOf, dayOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
+import { boundedRowsText, type ContributionBounds, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
 import { type AnswerWarning, warningsField, warningsIn } from "../../jobs/results/answerWarnings.ts";
 import type { Caveats, QueryAnswer } from "./answer.ts";
@@ -10,11 +11,32 @@ import { sumScale } from "./localVector.ts";
 import type { QueryRelease, ReleasedAnswer } from "./release.ts";
 import type { QuerySpec } from "./spec.ts";
 
-/** An answer with the bounds that its values were clamped to, and a warning if the schema expects values outside them. */
+/** An answer with the bounds on its values and on each person's contribution, and warnings where they can bias it. */
 export function withCaveats(answer: QueryAnswer, query: QuerySpec, schema: DatasetSchema): QueryAnswer {
-	if (!("bounds" in query)) return answer;
-	const warnings = warningsField([...warningsIn(answer), narrowBounds(query, schema)]);
-	return { ...answer, clampedTo: query.bounds, ...warnings };
+	const person = contributionBoundsOf(query.privacy);
+	return {
+		...answer,
+		...("bounds" in query && { clampedTo: query.bounds }),
+		...(person && { person }),
+		...warningsField([
+			...warningsIn(answer),
+			"bounds" in query && narrowBounds(query, schema),
+			person && boundedPersons(query, person),
+		]),
+	};
+}
+
+/** The warning that an answer describes the bounded contributions. Whether a bound took effect is not revealed. */
+function boundedPersons(
+	query: QuerySpec | QueryRelease["queries"][number],
+	bounds: ContributionBounds,
+): AnswerWarning | false {
+	if (query.kind === "persons" || query.kind === "rowsPerPerson") return false;
+	const message =
+		query.kind === "sum"
+			? `Each person's total of ${query.column} counts as at most ${bounds.rowsPerPerson * sumScale(query)} in absolute value. If there are larger totals, the sum is biased and its interval does not show it.`
+			: `The answer describes ${boundedRowsText(bounds)}, drawn at random. If persons have more, it differs from the answer on all rows, and the intervals show neither that bias nor the variation between draws.`;
+	return { code: "query.bounded_rows", message };
 }
 
 /** A count that was truncated at the cap ends up above it or within this many standard errors of it. */
@@ -44,6 +66,9 @@ function largestTotal(answer: QueryAnswer): Omit<Estimate, "interval"> | undefin
 			return answer.count;
 		case "sum":
 			return answer.sum;
+		case "persons":
+		case "rowsPerPerson":
+			return answer.persons;
 		case "histogram":
 		case "contingencyTable":
 			return { ...answer, value: answer.counts.reduce((a, b) => Math.max(a, b)) };
@@ -54,18 +79,24 @@ function largestTotal(answer: QueryAnswer): Omit<Estimate, "interval"> | undefin
 	}
 }
 
-/** The warnings for the answers of a release. */
+/** The warnings for the answers of a release, and its bounds on each person's contribution. */
 export function releaseCaveats(
 	answers: readonly ReleasedAnswer[],
-	{ queries }: QueryRelease,
+	{ queries, privacy = {} }: QueryRelease,
 	schema: DatasetSchema,
 ): Caveats {
-	return warningsField(
-		queries.flatMap((query, index) => [
-			"bounds" in query && narrowBounds(query, schema),
-			"answers" in query && atEndOfAnswers(query, answers[index]!, index),
+	const person = contributionBoundsOf(privacy);
+	const bounded = queries.flatMap((query) => (person && boundedPersons(query, person)) || []);
+	return {
+		...(person && { person }),
+		...warningsField([
+			...queries.flatMap((query, index) => [
+				"bounds" in query && narrowBounds(query, schema),
+				"answers" in query && atEndOfAnswers(query, answers[index]!, index),
+			]),
+			...new Map(bounded.map((warning) => [warning.message, warning])).values(),
 		]),
-	);
+	};
 }
 
 /** The warning for bounds that are narrower than the column's bounds in the schema. */

@@ -10,7 +10,7 @@ import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { answerFrom, type QueryAnswer, releaseQuery } from "./answer.ts";
 import { laplaceLaw } from "./estimate.ts";
 import { type Queried, queryLocalVector } from "./localVector.ts";
-import { layoutOf, planQuery } from "./plan.ts";
+import { layoutOf, ONE_RECORD, planQuery } from "./plan.ts";
 import type { QuerySpec } from "./spec.ts";
 
 /** A Laplace plan gives half of the 32-bit range to the records and half to the noise. */
@@ -62,7 +62,7 @@ const VALUE_UNITS = 2 ** 10;
 /**
  * Plans a query on one organization's records. With pure epsilon (no delta), every coordinate gets discrete
  * Laplace noise of scale touched / epsilon records, charged as the `touched` mechanisms that a record takes
- * part in. With a delta or a noise multiplier, it uses the plan of a one-member federation, with exactly
+ * part in. For a person, the scale grows by the L1 norm of their bounded rows. With a delta or a noise multiplier, it uses the plan of a one-member federation, with exactly
  * sampled Gaussian noise.
  * @throws AlthingError `privacy.no_headroom`, `privacy.unreachable_target`
  */
@@ -91,23 +91,33 @@ function gaussianPlan(spec: QuerySpec): LocalPlan {
 }
 
 function laplacePlan(spec: QuerySpec, epsilon: number): LocalPlan {
-	const { length, touched } = layoutOf(spec);
+	const { length, touched, person: { l1, lInfinity, sites } = ONE_RECORD } = layoutOf(spec);
 	const counts = spec.kind !== "sum" && spec.kind !== "mean" && spec.kind !== "variance";
 	const cap = recordCap(spec.maximumRecordsPerSite, {});
-	const room = 2 ** Math.floor(Math.log2(RECORDS_RANGE / cap));
-	const units = counts ? 1 : Math.min(VALUE_UNITS, room);
+	if (cap * lInfinity > RECORDS_RANGE) {
+		throw new AlthingError(
+			"privacy.no_headroom",
+			`A public size of ${cap} with ${lInfinity} rows each exceeds the ${RECORDS_RANGE} rows that a query can sum. Lower the bounds on a person's contribution.`,
+			{ maximumRecordsPerSite: cap },
+		);
+	}
+	const room = Math.min(RECORDS_RANGE / (cap * lInfinity), Math.max(1, VALUE_UNITS / (l1 * sites)));
+	const units = counts ? 1 : 2 ** Math.floor(Math.log2(room));
+	// A shift that is spread over several cells is dominated by the same shift in one cell, because shifts of a
+	// log-concave distribution add up exactly under group privacy.
+	const sensitivity = units * l1 * sites;
 	// Round up to cover the floating-point error of the division.
-	const scale = ((units * touched) / epsilon) * (1 + 2 ** -51);
-	const single: PrivacyEvent = { kind: "discreteLaplace", scale, sensitivity: units };
+	const scale = ((sensitivity * touched) / epsilon) * (1 + 2 ** -51);
+	const single: PrivacyEvent = { kind: "discreteLaplace", scale, sensitivity };
 	return {
 		mechanism: "discrete Laplace",
 		event: touched === 1 ? single : selfComposed(single, touched),
 		totalVariationDistance: 0,
 		answer: (records, words = new RandomWords()) => {
-			const encoding = { coordinateBound: units * cap };
+			const encoding = { coordinateBound: units * cap * lInfinity };
 			const vector = queryLocalVector(records, spec, { length, unitsPerRecord: units, encoding });
 			const noised = runMechanism(
-				{ name: "query", sensitivity: units * touched, norm: "l1", parameter: scale },
+				{ name: "query", sensitivity: sensitivity * touched, norm: "l1", parameter: scale },
 				() => vector,
 				() => {
 					const noise = new Float64Array(length);

@@ -10,10 +10,17 @@
  * integer. For |k| <= F, |floor((a + k)/c) - floor(a/c)| <= ceil(|k| / c) <= U, so rounding adds nothing to
  * the sensitivity. Clamping to the coordinate bound is 1-Lipschitz and never takes effect, because a dataset
  * whose public size exceeds the record cap is refused (jobs/keys/recordCap.ts).
+ *
+ * If the unit of privacy is the person, each person adds an integer vector that depends on their rows alone. An entry
+ * of at most r F moves the rounded sum by at most r U in the same way, and the cap counts persons.
  */
+import { contributedRows, matchingRows } from "../../data/persons/contributions.ts";
+import { type ContributionChoice, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
+import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { nodeAbove } from "./quantileTree.ts";
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "./records.ts";
-import { cellCount, type QueryOf, type QuerySpec } from "./spec.ts";
+import { ROW_COUNT_LEVELS, rowCountCell } from "./rowCounts.ts";
+import { cellCount, type Dimension, type QueryOf, type QuerySpec } from "./spec.ts";
 
 /**
  * F, the number of fixed-point steps in a record's value. It is a power of two and a multiple of every plan's
@@ -58,23 +65,75 @@ export function inUnits(sums: Float64Array, plan: LocalVectorPlan): Int32Array {
 /** A query without the keys that do not affect its vector. */
 type Question = Distributed<QuerySpec>;
 type Distributed<Spec> = Spec extends QuerySpec
-	? Omit<Spec, "privacy" | "maximumRecordsPerSite" | "k">
+	? Omit<Spec, "privacy" | "maximumRecordsPerSite" | "k" | "fractions"> & { readonly privacy?: ContributionChoice | undefined }
 	: never;
 
-/** Sums in steps of 1 / VALUE_STEPS of what one record can add, exact in any order of the records. */
-export function exactSums(records: Queried, spec: Question, length: number): Float64Array {
+/**
+ * Sums in steps of 1 / VALUE_STEPS of what one record can add, exact in any order of the records or persons. A
+ * person's rows are bounded after the conditions are applied.
+ * @param words draws among a person's rows
+ */
+export function exactSums(records: Queried, spec: Question, length: number, words?: RandomWords): Float64Array {
 	if ("sums" in records) return records.sums;
 	const sums = new Float64Array(length);
 	const meets = rowFilter(records, spec.where, "column" in spec ? [spec.column] : []);
+	const { dataset } = records;
+	const bounds = contributionBoundsOf(spec.privacy ?? {});
+	if (spec.kind === "rowsPerPerson") {
+		for (const rows of matchingRows(dataset, meets)) addToTree(sums, rowCountCell(rows.length), ROW_COUNT_LEVELS);
+		return sums;
+	}
 	const add = contributionOf(records, spec, sums);
-	for (let row = 0; row < records.dataset.rows; row++) if (meets(row)) add(row);
+	if (bounds === undefined) {
+		for (let row = 0; row < dataset.rows; row++) if (meets(row)) add(row);
+	} else if (spec.kind === "sum") {
+		const total = totalOf(records, spec, bounds.rowsPerPerson);
+		for (const rows of matchingRows(dataset, meets)) sums[0]! += total(rows);
+	} else {
+		const cell = "by" in spec ? tableCellOf(records, [spec.by].flat()) : () => 0;
+		for (const rows of contributedRows(dataset, bounds, (row) => (meets(row) ? cell(row) : -1), words))
+			rows.forEach(add);
+	}
 	return sums;
 }
 
+/**
+ * Returns a person's total in steps, clamped to what `maxRows` rows can add. It is rounded once, so that the rounding
+ * error of the answer follows from the public number of persons.
+ */
+function totalOf(
+	records: QueryRecords,
+	spec: Pick<QueryOf<"sum">, "column" | "bounds">,
+	maxRows: number,
+): (rows: readonly number[]) => number {
+	const value = numberOf(records, spec.column);
+	const largest = sumScale(spec);
+	return (rows) => steps(rows.reduce((total, row) => total + clamp(value(row), spec.bounds) / largest, 0), maxRows);
+}
+
+/** Returns a row's cell in row-major order, or -1 for a row outside the public domain. */
+function tableCellOf(records: QueryRecords, dimensions: readonly Dimension[]): (row: number) => number {
+	const cells = dimensions.map((dimension) => cellOf(records, dimension));
+	return (row) => {
+		let index = 0;
+		for (let axis = 0; axis < cells.length; axis++) {
+			const along = cells[axis]!(row);
+			if (along < 0) return -1;
+			index = index * cellCount(dimensions[axis]!) + along;
+		}
+		return index;
+	};
+}
+
 /** Adds one record to the sums. */
-function contributionOf(records: QueryRecords, spec: Question, sums: Float64Array): (row: number) => void {
+function contributionOf(
+	records: QueryRecords,
+	spec: Exclude<Question, { kind: "rowsPerPerson" }>,
+	sums: Float64Array,
+): (row: number) => void {
 	switch (spec.kind) {
 		case "count":
+		case "persons":
 			return () => {
 				sums[0]! += VALUE_STEPS;
 			};
@@ -97,21 +156,10 @@ function contributionOf(records: QueryRecords, spec: Question, sums: Float64Arra
 			};
 		}
 		case "histogram":
-		case "topK": {
-			const cell = cellOf(records, spec.by);
-			return (row) => addTo(sums, cell(row));
-		}
+		case "topK":
 		case "contingencyTable": {
-			const cells = spec.by.map((dimension) => cellOf(records, dimension));
-			return (row) => {
-				let index = 0;
-				for (const [axis, cell] of cells.entries()) {
-					const along = cell(row);
-					if (along < 0) return;
-					index = index * cellCount(spec.by[axis]!) + along;
-				}
-				addTo(sums, index);
-			};
+			const cell = tableCellOf(records, [spec.by].flat());
+			return (row) => addTo(sums, cell(row));
 		}
 		case "quantiles": {
 			const value = numberOf(records, spec.column);
@@ -119,11 +167,14 @@ function contributionOf(records: QueryRecords, spec: Question, sums: Float64Arra
 			const cells = 4 ** spec.levels;
 			return (row) => {
 				const share = (clamp(value(row), spec.bounds) - least) / (largest - least);
-				const cell = Math.min(cells - 1, Math.floor(share * cells));
-				for (let level = 1; level <= spec.levels; level++) addTo(sums, nodeAbove(cell, level, spec.levels));
+				addToTree(sums, Math.min(cells - 1, Math.floor(share * cells)), spec.levels);
 			};
 		}
 	}
+}
+
+function addToTree(sums: Float64Array, cell: number, levels: number): void {
+	for (let level = 1; level <= levels; level++) addTo(sums, nodeAbove(cell, level, levels));
 }
 
 function addTo(sums: Float64Array, index: number): void {
@@ -135,9 +186,10 @@ export function clamp(value: number, [least, largest]: readonly [number, number]
 	return Number.isNaN(value) ? least : Math.max(least, Math.min(largest, value));
 }
 
-/** Returns round(F share), clamped to [-F, F] to cover floating-point error in the division. */
-function steps(share: number): number {
-	return Math.max(-VALUE_STEPS, Math.min(VALUE_STEPS, Math.round(share * VALUE_STEPS)));
+/** Returns round(F share), clamped to F times `maxShare`, which also covers floating-point error in the division. */
+function steps(share: number, maxShare = 1): number {
+	const limit = maxShare * VALUE_STEPS;
+	return Math.max(-limit, Math.min(limit, Math.round(share * VALUE_STEPS)));
 }
 
 /** M: the largest absolute value within the bounds. */

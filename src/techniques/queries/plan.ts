@@ -5,21 +5,26 @@
  *
  * Each coordinate is an integer sum to which one record adds at most U = `unitsPerRecord` in absolute value
  * (localVector.ts has the rounding and its proof). A record touches `touched` coordinates, so the L2
- * sensitivity is exactly U sqrt(touched).
+ * sensitivity is exactly U sqrt(touched). If the unit of privacy is the person, it is that times the L2 norm of a
+ * person's bounded row counts, times the number of participants that may hold the person.
  *
  * The noise is distributed over the participants (src/privacy/noiseShares.ts), and the sum is charged as a
  * Gaussian mechanism, without amplification by sampling.
  */
 
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { type CountNorms, countNorms } from "../../data/persons/contributions.ts";
+import { type ContributionBounds, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
 import { knownShares, type Participation } from "../../jobs/participation.ts";
 import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
 import { gaussian, type PrivacyEvent } from "../../privacy/accounting/events.ts";
 import type { EncodingPlan } from "../../privacy/fixedPoint.ts";
 import { type NoiseSharePlan, planNoiseShares, slackDelta } from "../../privacy/noiseShares.ts";
+import { MAX_SIGMA } from "../../privacy/samplers/tableGaussian.ts";
 import { accountedDelta, DELTA_RESERVE, MAX_SAMPLER_DISTANCE } from "../../privacy/slack.ts";
 import { treeLength } from "./quantileTree.ts";
+import { ROW_COUNT_LEVELS } from "./rowCounts.ts";
 import { cellCount, type QuerySpec } from "./spec.ts";
 
 export interface QueryPlan {
@@ -28,13 +33,13 @@ export interface QueryPlan {
 	readonly encoding: EncodingPlan;
 	/** U: integer units that one counted record adds to a coordinate. */
 	readonly unitsPerRecord: number;
-	/** The maximum number of records per organization that the sum can hold. */
+	/** The maximum number of records, or of persons, per organization that the sum can hold. */
 	readonly recordCap: number;
 	/** The standard deviation of each participant's noise share, in integer units. */
 	readonly sigmaLocal: number;
 	/** The noise multiplier z that the event is charged with. */
 	readonly noiseMultiplier: number;
-	/** The privacy cost of the released sum for any one record. */
+	/** The privacy cost of the released sum for any one record or person. */
 	readonly event: PrivacyEvent;
 }
 
@@ -79,14 +84,26 @@ interface SumLayout {
 	 * sensitivity grows by the square root of this number.
 	 */
 	readonly fractional?: number;
+	/** Present if the unit of privacy is the person, who weighs as much as this many records. */
+	readonly person?: Reach | undefined;
+}
+
+/** How far one unit of privacy reaches: the norms of its row counts at one participant, and the participants. */
+interface Reach extends CountNorms {
+	readonly sites: number;
+}
+
+/** The reach of one record. */
+export const ONE_RECORD: Reach = { l1: 1, l2Squared: 1, lInfinity: 1, sites: 1 };
+
+export function reachOf(bounds: ContributionBounds | undefined): Reach | undefined {
+	return bounds && { ...countNorms(bounds), sites: bounds.sitesPerPerson };
 }
 
 /** As {@link planQuery}, for any sums over records. */
-export function planSums(
-	spec: Asked,
-	{ length, touched, fractional = 0 }: SumLayout,
-	who: Participation,
-): QueryPlan {
+export function planSums(spec: Asked, layout: SumLayout, who: Participation): QueryPlan {
+	const { length, touched, fractional = 0, person } = layout;
+	const { l2Squared, lInfinity, sites } = person ?? ONE_RECORD;
 	const noiseMultiplier = multiplierOf(spec);
 	const cap = recordCap(spec.maximumRecordsPerSite, who);
 	const shares = {
@@ -95,14 +112,16 @@ export function planSums(
 		knownShares: knownShares(who),
 		maximumContributors: who.participants,
 	};
-	const wanted = Math.max(wantedUnits(noiseMultiplier, touched, who), fractional > 0 ? FRACTION_UNITS : 1);
+	const norm = Math.sqrt(touched * l2Squared);
+	const wanted = Math.max(wantedUnits(noiseMultiplier * sites * norm, who), fractionUnits(layout));
 	for (let units = wanted; units >= 1; units /= 2) {
-		const sensitivity = (units * Math.sqrt(touched) + Math.sqrt(fractional)) * (1 + 2 ** -50);
+		const sensitivity = sites * (units * norm + Math.sqrt(fractional)) * (1 + 2 ** -50);
 		const noise = sharesOf({ ...shares, sensitivity });
-		const coordinateBound = units * cap;
+		const coordinateBound = units * cap * lInfinity;
 		const sigmaOfAll = noise === undefined ? 0 : noise.sigmaLocal * Math.sqrt(who.participants);
 		const room = 2 ** (MODULUS_BITS - 1) - 1 - who.participants * coordinateBound;
 		if (noise === undefined || room < NOISE_TAIL * sigmaOfAll) continue;
+		if (person !== undefined && noise.sigmaLocal > MAX_SIGMA) continue;
 		const deviations = room / sigmaOfAll;
 		const plan: QueryPlan = {
 			length,
@@ -123,9 +142,11 @@ export function planSums(
 		requireNegligibleSlack(spec, plan, who);
 		return plan;
 	}
+	const counted = person === undefined ? "records" : "persons";
+	const lowerBounds = lInfinity * sites > 1 ? " Lower bounds on a person's contribution also need less room." : "";
 	throw new AlthingError(
 		"privacy.no_headroom",
-		`The sum over ${who.participants} organizations of up to ${cap} records each, with noise ${noiseMultiplier.toPrecision(3)} times the sensitivity, does not fit integers modulo 2^${MODULUS_BITS} with enough resolution. ${spec.maximumRecordsPerSite === undefined ? "Use a smaller epsilon, whose noise needs less resolution, or register a smaller dataset or capacity" : "Lower maximumRecordsPerSite or leave it out"}.`,
+		`The sum over ${who.participants} organizations of up to ${cap} ${counted} each, with noise ${noiseMultiplier.toPrecision(3)} times the sensitivity, does not fit integers modulo 2^${MODULUS_BITS} with enough resolution. ${spec.maximumRecordsPerSite === undefined ? "Use a smaller epsilon, whose noise needs less resolution, or register a smaller dataset or capacity" : "Lower maximumRecordsPerSite or leave it out"}.${lowerBounds}`,
 		{ ...who, maximumRecordsPerSite: cap },
 	);
 }
@@ -168,10 +189,20 @@ function multiplierOf({ privacy }: Asked): number {
 	return Math.ceil(calibrated * MULTIPLIER_STEPS) / MULTIPLIER_STEPS;
 }
 
-/** Coordinates of a query's vector, and how many of them one record touches. */
+/** Coordinates of a query's vector, and how many of them one record or person touches. */
 export function layoutOf(spec: QuerySpec): SumLayout {
+	const bounds = contributionBoundsOf(spec.privacy);
+	const coordinates = coordinatesOf(spec);
+	if (bounds === undefined) return coordinates;
+	// A person cannot be in more cells than there are.
+	const cellsPerPerson = bounds.cellsPerPerson && Math.min(bounds.cellsPerPerson, coordinates.length);
+	return { ...coordinates, person: reachOf({ ...bounds, cellsPerPerson }) };
+}
+
+function coordinatesOf(spec: QuerySpec): SumLayout {
 	switch (spec.kind) {
 		case "count":
+		case "persons":
 		case "sum":
 			return { length: 1, touched: 1 };
 		case "mean":
@@ -185,12 +216,25 @@ export function layoutOf(spec: QuerySpec): SumLayout {
 			return { length: spec.by.reduce((cells, one) => cells * cellCount(one), 1), touched: 1 };
 		case "quantiles":
 			return { length: treeLength(spec.levels), touched: spec.levels };
+		case "rowsPerPerson":
+			return { length: treeLength(ROW_COUNT_LEVELS), touched: ROW_COUNT_LEVELS };
 	}
 }
 
-/** Returns the smallest power of two at which the noise spans enough integer units. */
-function wantedUnits(noiseMultiplier: number, touched: number, who: Participation): number {
-	const perUnit = noiseMultiplier * Math.sqrt(touched);
+/** Returns the power of two at which rounding fractions adds little to the sensitivity. */
+function fractionUnits({ touched, fractional = 0, person }: SumLayout): number {
+	if (fractional === 0) return 1;
+	let units = FRACTION_UNITS;
+	// A person's rows can reach many more coordinates than one record does.
+	while (person !== undefined && units < (FRACTION_UNITS / 2) * Math.sqrt(fractional / touched)) units *= 2;
+	return units;
+}
+
+/**
+ * Returns the smallest power of two at which the noise spans enough integer units.
+ * @param perUnit the standard deviation of the noise, in records
+ */
+function wantedUnits(perUnit: number, who: Participation): number {
 	const local = perUnit / Math.sqrt(Math.max(1, who.minimumSurvivors - knownShares(who)));
 	const wanted = Math.max(1, WANTED_SIGMA / perUnit, WANTED_SIGMA_LOCAL / local);
 	return Math.min(MAX_UNITS, 2 ** Math.ceil(Math.log2(wanted)));

@@ -1,4 +1,5 @@
 /** Presents the answer to a query: every number with the 95 % interval of its noise. */
+import { personUnitText } from "../../jobs/keys/contributionBounds.ts";
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { roundedInterval, roundedSpread, roundedValue } from "../../jobs/results/digits.ts";
 import type { Cell, JobOutcome, Presentation, ResultView } from "../../jobs/results/presentation.ts";
@@ -26,10 +27,10 @@ export function presentQuery(
 
 /** Presents the answer to a local or a federated query. */
 export function queryResult(answer: QueryAnswer): ResultView {
-	const { clampedTo } = answer;
+	const { clampedTo, person } = answer;
 	const { tables, summary = [] } = estimatesOf(answer);
 	const clamped = clampedTo ? [`Values outside ${clampedTo.join(" to ")} count as the nearest bound.`] : [];
-	return { warnings: warningsIn(answer), tables, summary: [...summary, ...clamped] };
+	return { warnings: warningsIn(answer), tables, summary: [...summary, ...clamped, ...(person ? [personUnitText(person)] : [])] };
 }
 
 function estimatesOf(answer: QueryAnswer): ResultView {
@@ -39,6 +40,8 @@ function estimatesOf(answer: QueryAnswer): ResultView {
 				...estimates([row("count", answer.count)]),
 				summary: answer.count.value < 0 ? [BELOW_ZERO] : [],
 			};
+		case "persons":
+			return estimates([row("persons", answer.persons)]);
 		case "sum":
 			return estimates([row("sum", answer.sum)]);
 		case "mean":
@@ -55,7 +58,8 @@ function estimatesOf(answer: QueryAnswer): ResultView {
 		}
 		case "topK":
 			return estimates(answer.top.map(({ category, count }) => row(category, count)));
-		case "quantiles": {
+		case "quantiles":
+		case "rowsPerPerson": {
 			if (answer.quantiles === null) return { summary: [`Quantiles ${UNKNOWN}.`] };
 			const rows = answer.quantiles.map((quantile) => [
 				quantile.fraction,

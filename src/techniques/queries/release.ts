@@ -5,16 +5,20 @@
  *
  * A candidate's score is minus its distance to the true answer, in integers, so one record moves the score no
  * more than it moves the answer. The score of a most frequent category is its count, and the score of a
- * quantile is minus its distance in ranks.
+ * quantile is minus its distance in ranks. A person moves a score as far as their bounded rows do together.
  */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
+import { contributedRows, matchingRows } from "../../data/persons/contributions.ts";
+import { contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
+import { unitContradiction, unitKeys } from "../../jobs/keys/privacyUnit.ts";
 import { composed, type PrivacyEvent } from "../../privacy/accounting/events.ts";
 import { exponentialMechanism } from "../../privacy/mechanisms/exponential.ts";
 import { privateQuantile } from "../../privacy/mechanisms/privateQuantile.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { exactSums, sumScale, VALUE_STEPS } from "./localVector.ts";
 import { numberOf, type QueryRecords, rowFilter } from "./records.ts";
+import { largestRowCount, ROW_COUNT_CELLS, rowCountCell } from "./rowCounts.ts";
 import { boundsSchema, categoricalSchema, columnName, parsedQuery, whereSchema } from "./spec.ts";
 
 /**
@@ -56,6 +60,11 @@ const questionSchema = z.discriminatedUnion("kind", [
 		fraction: z.number().gt(0).lt(1),
 		...common,
 	}),
+	z.strictObject({
+		kind: z.literal("rowsPerPerson").describe("A quantile of the number of matching rows per person."),
+		fraction: z.number().gt(0).lt(1).default(0.5).describe("The quantile, as a fraction."),
+		...common,
+	}),
 ]);
 
 type ReleaseQuery = z.infer<typeof questionSchema>;
@@ -63,6 +72,10 @@ type ReleaseQuery = z.infer<typeof questionSchema>;
 /** The schema of a set of queries that are answered together. It rejects unknown keys. */
 export const queryReleaseSchema = z.strictObject({
 	epsilon: z.number().min(1e-3).max(100).describe("The total epsilon of all queries."),
+	privacy: z
+		.strictObject(unitKeys)
+		.optional()
+		.describe("The unit of privacy of all queries. `rowsPerPerson` is 1 by default."),
 	queries: z
 		.array(questionSchema)
 		.min(1)
@@ -80,7 +93,11 @@ export type QueryRelease = z.infer<typeof queryReleaseSchema>;
  * @throws AlthingError `query.invalid` naming each invalid key
  */
 export function parseQueryRelease(value: unknown): QueryRelease {
-	return parsedQuery(value, queryReleaseSchema);
+	return parsedQuery(value, queryReleaseSchema, ({ privacy = {}, queries }) =>
+		privacy.unit !== "person" && queries.some(({ kind }) => kind === "rowsPerPerson")
+			? "The kind rowsPerPerson requires privacy.unit person."
+			: unitContradiction(privacy),
+	);
 }
 
 /**
@@ -134,71 +151,100 @@ export function releaseQueries(
 	}));
 }
 
-function selectionsOf({ epsilon, queries }: QueryRelease, words: RandomWords): Selection[] {
+/** What the selection of one query's answer depends on, besides the query. */
+interface Share {
+	readonly epsilon: number;
+	readonly privacy: QueryRelease["privacy"];
+	/** The number of records that one unit of privacy weighs as. */
+	readonly records: number;
+	readonly words: RandomWords;
+}
+
+function selectionsOf({ epsilon, queries, privacy }: QueryRelease, words: RandomWords): Selection[] {
 	const total = queries.reduce((sum, { weight }) => sum + weight, 0);
-	// Round each query's share down, so that the total does not exceed epsilon.
+	const { rowsPerPerson = 1, sitesPerPerson = 1 } = privacy ?? {};
 	return queries.map((query) =>
-		selectionOf(query, ((epsilon * query.weight) / total) * (1 - 2 ** -40), words),
+		selectionOf(query, {
+			// Round each query's share down, so that the total does not exceed epsilon.
+			epsilon: ((epsilon * query.weight) / total) * (1 - 2 ** -40),
+			privacy,
+			records: sitesPerPerson * (query.kind === "rowsPerPerson" ? 1 : rowsPerPerson),
+			words,
+		}),
 	);
 }
 
-function selectionOf(query: ReleaseQuery, epsilon: number, words: RandomWords): Selection {
+function selectionOf(query: ReleaseQuery, share: Share): Selection {
+	const { epsilon, privacy, words } = share;
 	switch (query.kind) {
 		case "count":
-			return nearestAnswer(query, epsilon, words, 1, (records) => exactSums(records, query, 1)[0]!);
 		case "sum":
-			return nearestAnswer(
-				query,
-				epsilon,
-				words,
-				sumScale(query),
-				(records) => exactSums(records, query, 1)[0]!,
-			);
+			return nearestAnswer(query, share);
 		case "mode": {
 			const { categories } = query.by;
-			const mechanism = exponentialMechanism({ epsilon, sensitivity: 1, monotone: true }, words);
+			const mechanism = exponentialMechanism({ epsilon, sensitivity: share.records, monotone: true }, words);
 			return {
 				event: mechanism.event,
-				error95: Math.log(categories.length / 0.05) / epsilon,
+				error95: (share.records * Math.log(categories.length / 0.05)) / epsilon,
 				answer: (records) => {
-					const steps = exactSums(records, { ...query, kind: "topK" }, categories.length);
+					const steps = exactSums(records, { ...query, kind: "topK", privacy }, categories.length);
 					return String(categories[mechanism.select(steps.map((count) => count / VALUE_STEPS))]!);
 				},
 			};
 		}
 		case "quantile": {
-			const quantile = privateQuantile({ epsilon, fraction: query.fraction, bounds: query.bounds }, words);
+			const { fraction, bounds } = query;
+			const quantile = privateQuantile({ epsilon, fraction, bounds, valuesPerUnit: share.records }, words);
 			return {
 				event: quantile.event,
 				error95: quantile.rankError95,
 				answer: (records) => {
 					const meets = rowFilter(records, query.where, [query.column]);
 					const value = numberOf(records, query.column);
-					const rows = Array.from({ length: records.dataset.rows }, (_, row) => row).filter(meets);
-					return quantile.select(Float64Array.from(rows, value));
+					return quantile.select(Float64Array.from(usedRows(records, privacy, meets), value));
+				},
+			};
+		}
+		case "rowsPerPerson": {
+			const grid = { bounds: [0, ROW_COUNT_CELLS], gridCells: ROW_COUNT_CELLS } as const;
+			const { fraction } = query;
+			const quantile = privateQuantile({ epsilon, fraction, ...grid, valuesPerUnit: share.records }, words);
+			return {
+				event: quantile.event,
+				error95: quantile.rankError95,
+				answer: (records) => {
+					const persons = matchingRows(records.dataset, rowFilter(records, query.where));
+					const cells = Float64Array.from(persons, (rows) => rowCountCell(rows.length));
+					return largestRowCount(Math.floor(quantile.select(cells)));
 				},
 			};
 		}
 	}
 }
 
+/** Returns the matching rows, bounded for each person if that is the unit of privacy. */
+function usedRows({ dataset }: QueryRecords, privacy: Share["privacy"], meets: (row: number) => boolean): number[] {
+	const bounds = contributionBoundsOf(privacy ?? {});
+	if (bounds === undefined) return Array.from({ length: dataset.rows }, (_, row) => row).filter(meets);
+	return [...contributedRows(dataset, bounds, (row) => (meets(row) ? 0 : -1))].flat();
+}
+
 /** Candidates and true values stay within this many steps, which keeps scores below 2^51. */
 const FARTHEST_STEPS = 2 ** 50;
 
 /**
- * Selects an answer near a value of sensitivity `unit`, in steps of unit / VALUE_STEPS. The probability of
+ * Selects an answer near a value that one record moves by `unit`, in steps of unit / VALUE_STEPS. The probability of
  * landing t farther away than the nearest candidate is at most 2 exp(-eta t) / (1 - exp(-eta L / 2)), where L
  * is the width of the domain. The bound divides two geometric tails by the mass of at least half the domain.
  */
 function nearestAnswer(
-	{ answers }: Extract<ReleaseQuery, { kind: "count" | "sum" }>,
-	epsilon: number,
-	words: RandomWords,
-	unit: number,
-	trueSteps: (records: QueryRecords) => number,
+	query: Extract<ReleaseQuery, { kind: "count" | "sum" }>,
+	{ epsilon, privacy, records: weight, words }: Share,
 ): Selection {
+	const { answers } = query;
+	const unit = query.kind === "sum" ? sumScale(query) : 1;
 	const { least, largest, step } = answers;
-	const mechanism = exponentialMechanism({ epsilon, sensitivity: VALUE_STEPS, monotone: false }, words);
+	const mechanism = exponentialMechanism({ epsilon, sensitivity: weight * VALUE_STEPS, monotone: false }, words);
 	const toSteps = (answer: number) => Math.round((answer / unit) * VALUE_STEPS);
 	if (![least, largest].every((end) => Math.abs(toSteps(end)) <= FARTHEST_STEPS)) {
 		throw new AlthingError(
@@ -206,13 +252,14 @@ function nearestAnswer(
 			`The candidate answers from ${least} to ${largest} are too large compared with one record's contribution (${unit}). Choose a range that can contain the answer.`,
 		);
 	}
-	const rate = epsilon / (2 * unit);
+	const rate = epsilon / (2 * weight * unit);
 	return {
 		event: mechanism.event,
 		error95: step / 2 + Math.log(40 / -Math.expm1((-rate * (largest - least)) / 2)) / rate,
 		answer: (records) => {
+			const trueSteps = exactSums(records, { ...query, privacy }, 1)[0]!;
 			// Clamping does not increase the sensitivity, and it keeps every distance small enough to be a score.
-			const truth = Math.max(-FARTHEST_STEPS, Math.min(FARTHEST_STEPS, trueSteps(records)));
+			const truth = Math.max(-FARTHEST_STEPS, Math.min(FARTHEST_STEPS, trueSteps));
 			const candidates = Float64Array.from({ length: stepsOf(answers) }, (_, index) => least + index * step);
 			return candidates[mechanism.select(candidates.map((one) => -Math.abs(toSteps(one) - truth)))]!;
 		},

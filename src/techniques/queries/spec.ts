@@ -5,6 +5,7 @@
 
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
+import { contributionContradiction, contributionKeys } from "../../jobs/keys/contributionBounds.ts";
 import { statedRecordCap } from "../../jobs/keys/recordCap.ts";
 import { explainIssues, issueText } from "../../yaml/issues.ts";
 
@@ -84,6 +85,7 @@ const privacySchema = z.union([
 		delta: deltaSchema
 			.optional()
 			.describe("Without a delta, the answer has Laplace noise and satisfies pure differential privacy."),
+		...contributionKeys,
 	}),
 	z.strictObject({
 		noiseMultiplier: z
@@ -93,6 +95,7 @@ const privacySchema = z.union([
 			.min(0.2)
 			.max(1e6)
 			.describe("The standard deviation of the Gaussian noise, divided by the query's L2 sensitivity."),
+		...contributionKeys,
 	}),
 ]);
 
@@ -123,6 +126,8 @@ export const whereSchema = z
 
 /** The maximum number of cells in a query. */
 const MAX_DOMAIN = 65_536;
+
+const fractionsSchema = z.array(z.number().gt(0).lt(1)).min(1).max(100);
 
 /** Builds the schema of all query kinds with the given privacy parameters. */
 function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
@@ -172,11 +177,7 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 				.describe("Quantiles of a column. They are `null` if the noisy count is below 5 standard errors."),
 			column: columnName,
 			bounds: boundsSchema,
-			fractions: z
-				.array(z.number().gt(0).lt(1))
-				.min(1)
-				.max(100)
-				.default([0.25, 0.5, 0.75])
+			fractions: fractionsSchema.default([0.25, 0.5, 0.75])
 				.describe("The quantiles to estimate, as fractions."),
 			levels: z
 				.int()
@@ -202,13 +203,26 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 				({ by }) => by.reduce((cells, one) => cells * cellCount(one), 1) <= MAX_DOMAIN,
 				`a table has at most ${MAX_DOMAIN} cells`,
 			),
+		z.strictObject({
+			kind: z.literal("persons").describe("The number of distinct persons with a matching row."),
+			...common,
+		}),
+		z.strictObject({
+			kind: z
+				.literal("rowsPerPerson")
+				.describe(
+					"Quantiles of the number of matching rows per person, among the persons who have any. Counts above 16 are rounded up by less than an eighth, and capped at 1,024.",
+				),
+			fractions: fractionsSchema.default([0.5]).describe("The quantiles to estimate, as fractions."),
+			...common,
+		}),
 	]);
 }
 
 /** The schema of one query. It rejects unknown keys. */
 const querySpecSchema = queriesUnder(privacySchema);
 /** One query of a federation, which states epsilon and delta. */
-export const federatedQuerySchema = queriesUnder(federatedPrivacySchema);
+export const federatedQuerySchema = queriesUnder(federatedPrivacySchema.extend(contributionKeys));
 
 export type QuerySpec = z.infer<typeof querySpecSchema>;
 export type FederatedQuery = z.infer<typeof federatedQuerySchema>;
@@ -227,16 +241,30 @@ export function cellCount(dimension: Dimension): number {
  * @throws AlthingError `query.invalid` naming each invalid key
  */
 export function parseQuerySpec(value: unknown): QuerySpec {
-	return parsedQuery(value, querySpecSchema);
+	return parsedQuery(value, querySpecSchema, queryContradiction);
+}
+
+/** Returns the conflict between a query's kind and its unit of privacy, if there is one. */
+export function queryContradiction({ kind, privacy }: QuerySpec): string | undefined {
+	if (kind === "persons" || kind === "rowsPerPerson") {
+		if (privacy.unit !== "person") return `The kind ${kind} requires privacy.unit person.`;
+		if ((privacy.rowsPerPerson ?? privacy.cellsPerPerson ?? privacy.rowsPerCell) !== undefined)
+			return `The kind ${kind} counts each person once, so it takes no bound on a person's rows or cells.`;
+	}
+	return contributionContradiction(privacy, ["histogram", "topK", "contingencyTable"].includes(kind));
 }
 
 /**
- * Validates a query against its schema.
+ * Validates a query against its schema, and then against the rules that involve several keys.
  * @throws AlthingError `query.invalid` naming each invalid key
  */
-export function parsedQuery<T>(value: unknown, schema: z.ZodType<T>): T {
+export function parsedQuery<T>(value: unknown, schema: z.ZodType<T>, contradiction: (query: T) => string | undefined): T {
 	const parsed = schema.safeParse(value);
-	if (parsed.success) return parsed.data;
+	if (parsed.success) {
+		const problem = contradiction(parsed.data);
+		if (problem === undefined) return parsed.data;
+		throw new AlthingError("query.invalid", `The query is not valid. ${problem}`, { problems: [problem] });
+	}
 	const problems = explainIssues(schema, value, parsed.error).map((issue) => issueText(issue, "query"));
 	throw new AlthingError("query.invalid", `The query is not valid. ${problems.join("; ")}.`, { problems });
 }

@@ -1,12 +1,16 @@
-/** Computes a query's exact sums chunk by chunk. The result is bit-identical to the in-memory one. */
+/**
+ * Computes a query's exact sums block by block. The result is bit-identical to the in-memory one, or has the same
+ * distribution if rows of a person are drawn.
+ */
 
 import { chunksUntil } from "../../data/batches/streamedPass.ts";
-import type { ColumnChunk, RecordSource } from "../../data/columns.ts";
+import type { RecordSource } from "../../data/columns.ts";
+import type { CodedRecords } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
+import { type GroupingOptions, personGroups } from "../../data/persons/personGroups.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { exactSums } from "./localVector.ts";
 import { layoutOf } from "./plan.ts";
-import type { QueryRecords } from "./records.ts";
 import type { QuerySpec } from "./spec.ts";
 
 /**
@@ -18,32 +22,26 @@ export async function streamedSums(
 	source: RecordSource,
 	description: DatasetSchema,
 	spec: QuerySpec,
-	signal?: AbortSignal,
+	pass: Pick<GroupingOptions, "memoryMiB" | "folder" | "signal">,
 ): Promise<Float64Array> {
+	const { label } = description;
+	const labelNames = label.kind === "class" ? label.classes : [];
+	const features = columnsOf(description.features);
 	const { length } = layoutOf(spec);
 	const sums = new Float64Array(length);
-	for await (const chunk of chunksUntil(source, signal)) {
-		const part = exactSums(recordsOf(chunk, source, description), spec, length);
+	const blocks = spec.privacy.unit === "person" ? personGroups(source, pass) : rowBlocks(source, pass.signal);
+	for await (const block of blocks) {
+		const part = exactSums({ dataset: { ...block, labelNames }, label, features }, spec, length);
 		for (let i = 0; i < length; i++) sums[i]! += part[i]!;
 	}
 	return sums;
 }
 
-function recordsOf(chunk: ColumnChunk, source: RecordSource, description: DatasetSchema): QueryRecords {
-	const { label } = description;
-	const width = chunk.columns.length;
-	const features = new Float64Array(chunk.rows * width);
-	for (const [i, column] of chunk.columns.entries())
-		for (let row = 0; row < chunk.rows; row++) features[row * width + i] = column[row]!;
-	return {
-		dataset: {
-			features,
-			labels: chunk.labels.subarray(0, chunk.rows),
-			rows: chunk.rows,
-			columns: source.columns,
-			labelNames: label.kind === "class" ? label.classes : [],
-		},
-		label,
-		features: columnsOf(description.features),
-	};
+async function* rowBlocks(source: RecordSource, signal?: AbortSignal): AsyncIterable<Omit<CodedRecords, "labelNames">> {
+	for await (const { rows, columns, labels } of chunksUntil(source, signal)) {
+		const features = new Float64Array(rows * columns.length);
+		for (const [i, column] of columns.entries())
+			for (let row = 0; row < rows; row++) features[row * columns.length + i] = column[row]!;
+		yield { features, labels: labels.subarray(0, rows), rows, columns: source.columns };
+	}
 }

@@ -4,6 +4,7 @@
  */
 
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import {
@@ -14,12 +15,14 @@ import {
 	statementOf,
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
+import { type ContributionChoice, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
+import type { PersonBounds } from "../../jobs/keys/privacyUnit.ts";
 import { aboveStatedCap, publicSizeOf } from "../../jobs/keys/recordCap.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
-import { PLAIN_ROUNDS } from "../../jobs/traits.ts";
+import { PLAIN_ROUNDS, type PrivacyGuarantee } from "../../jobs/traits.ts";
 import { PARTITIONS, type Partition } from "../../privacy/budget/records.ts";
 import { slackDelta } from "../../privacy/noiseShares.ts";
 import { slackEpsilon } from "../../privacy/slack.ts";
@@ -31,6 +34,7 @@ import { planQuery, type QueryPlan } from "./plan.ts";
 import { presentQuery } from "./presentation.ts";
 import { type QueryJob, queryJobSchema, type ResolvedQueryJob } from "./queryJob.ts";
 import { answerIn, UNANSWERED } from "./queryRound.ts";
+import { queryContradiction } from "./spec.ts";
 
 function queryJobHash(spec: ResolvedQueryJob): Uint8Array {
 	return hashFields("althing/query-job/1", encodeCanonical(spec as never));
@@ -46,12 +50,14 @@ const SUMS_OF: Readonly<Record<QueryJob["query"]["kind"], string>> = {
 	quantiles: "a hierarchical histogram of the column",
 	topK: "the count of every category, including those outside the top k",
 	contingencyTable: "the count in each cell of the table",
+	persons: "the number of persons with a matching row",
+	rowsPerPerson: "a hierarchical histogram of the number of matching rows per person",
 };
 
 export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 	name: "query",
 	schema: queryJobSchema,
-	validated: (spec) => spec,
+	validated: (spec, where) => unlessContradicted(spec, queryContradiction(spec.query), where),
 	resolved: (spec, own) => {
 		const resolved = described(spec, own);
 		requireAnswerable(resolved.query, resolved.data.description);
@@ -63,7 +69,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 		isQuery: true,
 		rounds: 1,
 		columns: () => namedColumns(query),
-		promise: { mechanism: "distributed_gaussian", ...query.privacy },
+		promise: oneSumPromise(query.privacy, contributionBoundsOf(query.privacy)),
 		recorded: { privacy: query.privacy, mechanism: "distributed_gaussian", model: query },
 	}),
 	disclosure: ({ query, aggregation }) => {
@@ -102,11 +108,27 @@ function queryJobPlan(spec: ResolvedQueryJob, who: Participation, plan: QueryPla
 	};
 }
 
+/** @throws AlthingError `job.invalid` if there is a contradiction */
+export function unlessContradicted<Spec>(spec: Spec, contradiction: string | undefined, where: string): Spec {
+	if (contradiction === undefined) return spec;
+	throw new AlthingError("job.invalid", `${where}: ${contradiction}`, { where });
+}
+
+/** The guarantee of a job with a single noised sum. */
+export function oneSumPromise(
+	{ epsilon, delta }: Pick<PrivacyGuarantee, "epsilon" | "delta">,
+	bounds: PersonBounds | undefined,
+): PrivacyGuarantee {
+	const promise = { mechanism: "distributed_gaussian", epsilon, delta };
+	if (bounds === undefined) return promise;
+	return { ...promise, person: { rowsPerPerson: bounds.rowsPerPerson, sitesPerPerson: bounds.sitesPerPerson } };
+}
+
 interface AskedSum {
 	/** The job's hash. */
 	readonly hash: Uint8Array;
 	readonly kind: string;
-	readonly privacy: { readonly epsilon: number };
+	readonly privacy: ContributionChoice & { readonly epsilon: number };
 	/** The partitions that are read and charged. */
 	readonly partitions: readonly Partition[];
 }
@@ -156,7 +178,7 @@ export function oneSumPlan(
 			noiseMultiplier: plan.noiseMultiplier,
 			query: asked.kind,
 			sigmaLocal: plan.sigmaLocal,
-			privacyUnit: "record",
+			privacyUnit: asked.privacy.unit ?? "record",
 		}),
 	};
 }
