@@ -50,12 +50,13 @@ export class Evaluations implements EvaluationService {
 		if (reference !== undefined) models.push(await reference.model.portable(false));
 		await audit.append(dataUsed(datasets.require(dataset), "evaluation", { actor: caller.tokenName }));
 		const figures = await datasets.streams.figures(datasets.source(dataset), { models, by });
-		return { model: measured.record.id, dataset, ...figures };
+		const isByPerson = datasets.require(dataset).description.person !== undefined;
+		return { model: measured.record.id, dataset, ...(isByPerson && { unit: "person" }), ...figures };
 	}
 
 	async propose(request: FederatedEvaluationRequest, context: CallContext): Promise<JobSummary> {
 		const { datasets, models, jobs, members } = this.#parts;
-		const { epsilon, delta, sites, maximumRecordsPerSite } = request;
+		const { epsilon, delta, unit, rowsPerPerson, sitesPerPerson, sites, maximumRecordsPerSite } = request;
 		const { measured, reference, dataset, by } = await this.#resolved(request);
 		const [model, against] = [modelName(measured), reference && modelName(reference)];
 		// Every member will run the same check.
@@ -64,7 +65,7 @@ export class Evaluations implements EvaluationService {
 			...(against && { against }),
 			...(by && { by }),
 			sites: sites ? members().map(({ peer }) => peer) : [],
-			privacy: { epsilon, delta },
+			privacy: { epsilon, delta, ...(unit && { unit }), ...(rowsPerPerson && { rowsPerPerson }), ...(sitesPerPerson && { sitesPerPerson }) },
 			...(maximumRecordsPerSite === undefined ? {} : { maximumRecordsPerSite }),
 		};
 		const name = `evaluate-${measured.record.id}`;

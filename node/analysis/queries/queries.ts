@@ -7,7 +7,9 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { type ContributionBounds, contributionBoundsOf } from "../../../src/jobs/keys/contributionBounds.ts";
 import { publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
+import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import { epsilonBounds } from "../../../src/privacy/accounting/accountant.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { accountedDelta, slackEpsilon } from "../../../src/privacy/slack.ts";
@@ -57,7 +59,7 @@ export class Queries implements QueryService {
 	/**
 	 * Answers one query with noise.
 	 * @throws AlthingError `query.invalid`, `query.unknown_column`, `data.not_found`, `policy.epsilon`,
-	 *   `policy.many_records`, `budget.exceeded`, all before anything is charged
+	 *   `policy.unit`, `policy.many_records`, `budget.exceeded`, all before anything is charged
 	 */
 	async ask(
 		{ dataset, query }: { readonly dataset: string; readonly query: JsonObject },
@@ -83,8 +85,8 @@ export class Queries implements QueryService {
 		const { id, answer, charged } = await this.#answer(dataset, { kind: "release", spec }, context);
 		const released = answer as readonly ReleasedAnswer[];
 		const answers = released.map(({ event: _, ...shown }) => shown);
-		const { warnings } = releaseCaveats(released, spec, schema);
-		return { id, answers, charged, ...(warnings && { warnings: [...warnings] }) };
+		const { person, warnings } = releaseCaveats(released, spec, schema);
+		return { id, answers, charged, ...(person && { person }), ...(warnings && { warnings: [...warnings] }) };
 	}
 
 	async #answer(
@@ -96,6 +98,9 @@ export class Queries implements QueryService {
 		const registered = datasets.require(dataset);
 		const { description, columns } = registered;
 		const data: QueriedData = { description, columns };
+		const mismatch = unitMismatch({ person: personOf(question) }, dataset, description);
+		if (mismatch !== undefined)
+			throw new AlthingError("policy.unit", `The query is refused: ${mismatch}. Nothing was charged.`);
 		if (question.kind === "release") datasets.requireInMemory(dataset, "a release of several queries");
 		// Checked first, so that an unreadable dataset is not charged.
 		await datasets.requireUnchanged(dataset);
@@ -137,7 +142,7 @@ export class Queries implements QueryService {
 		requireWithinPolicy(stated, event, this.#options.policy?.maximumQueryEpsilon);
 		const extraDelta = distance === 0 ? 0 : (1 + Math.exp(slackEpsilon(stated.epsilon))) * distance;
 		const costs = PARTITIONS.map((partition) => ({ partition, event, extraDelta }));
-		await this.#options.budgets.chargeForGood(dataset, id, analyst, costs);
+		await this.#options.budgets.chargeForGood(dataset, id, analyst, costs, { person: personOf(question) });
 		return stated;
 	}
 
@@ -152,7 +157,7 @@ export class Queries implements QueryService {
 	): Promise<void> {
 		const asked =
 			question.kind === "query" ? question.spec.kind : question.spec.queries.map(({ kind }) => kind);
-		const parameters = plain({ query: asked, event, privacyUnit: "record" });
+		const parameters = plain({ query: asked, event, privacyUnit: question.spec.privacy?.unit ?? "record" });
 		for (const partition of PARTITIONS) {
 			const execution = `${id}/${partition}`;
 			await this.#options.store.mechanismExecutions.put(execution, {
@@ -168,6 +173,10 @@ export class Queries implements QueryService {
 			});
 		}
 	}
+}
+
+function personOf({ spec }: Question): ContributionBounds | undefined {
+	return contributionBoundsOf(spec.privacy ?? {});
 }
 
 /** A dataset's schema, with the file's column names where the schema only counts its columns. */

@@ -24,6 +24,8 @@ export const localRelease = z.object({
 			error95: z.number(),
 		}),
 	),
+	/** Present if the unit of privacy is the person: the bounds on each person's contribution. */
+	person: z.object({ rowsPerPerson: z.int(), sitesPerPerson: z.int() }).optional(),
 	/** Reasons why an answer's error may exceed `error95`. */
 	warnings: z.array(z.object({ code: z.string(), message: z.string() })).optional(),
 	charged: chargedForAnswer,

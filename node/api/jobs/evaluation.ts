@@ -3,7 +3,8 @@
 import { z } from "zod";
 import { statedRecordCap } from "../../../src/jobs/keys/recordCap.ts";
 import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
-import { columnName, federatedPrivacySchema } from "../../../src/techniques/queries/spec.ts";
+import { evaluationPrivacySchema } from "../../../src/techniques/evaluation/request.ts";
+import { columnName } from "../../../src/techniques/queries/spec.ts";
 import type { CallContext } from "../call.ts";
 import type { JobSummary } from "./jobs.ts";
 
@@ -29,7 +30,7 @@ export const localEvaluationRequest = question.extend({
 });
 
 export const federatedEvaluationRequest = question.extend({
-	...federatedPrivacySchema.shape,
+	...evaluationPrivacySchema.shape,
 	sites: z
 		.boolean()
 		.optional()
@@ -54,6 +55,8 @@ const compared = figures(
 export const localEvaluation = z.object({
 	model: z.string(),
 	dataset: z.string(),
+	/** Present if each person counts once, with the mean of their rows. All numbers of records then count persons. */
+	unit: z.literal("person").optional(),
 	/** The size of the test set. */
 	records: z.int(),
 	measures: figures(

@@ -9,9 +9,9 @@ import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
-import { dimensionOf } from "../jobs/queryArguments.ts";
+import { type BoundOptions, classColumnsOf, dimensionOf, unitOf } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText } from "../jobs/resultText.ts";
-import { answeredJob } from "./query.ts";
+import { answeredJob, registeredSchema, SITES_PER_PERSON } from "./query.ts";
 
 const EXAMPLES = `
 Examples:
@@ -22,7 +22,7 @@ Examples:
 /** Matches the node's own timeout for this method. */
 const LONGEST_PASS_MS = 3_600_000;
 
-interface EvaluateOptions {
+interface EvaluateOptions extends BoundOptions {
 	readonly data?: string;
 	readonly by?: string;
 	readonly against?: string;
@@ -55,6 +55,8 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 			.option("--sites", "compare organizations; all of them learn each one's noisy accuracy")
 			.option("--epsilon <epsilon>", "epsilon to spend on the metrics", parsePositive)
 			.option("--delta <delta>", "delta to spend on the metrics, e.g. 1e-6", parsePositive)
+			.option("--rows-per-person <count>", "average at most this many rows of each person (default: 1024)", parseInteger)
+			.option(...SITES_PER_PERSON)
 			.option(
 				"--maximum-records <count>",
 				"public bound on one organization's test records (default: the largest public size)",
@@ -79,13 +81,21 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 			"--sites, --epsilon, --delta, --maximum-records and --timeout require --federation. Without it, the metrics are exact.",
 		);
 	}
+	if ((options.rowsPerPerson ?? options.sitesPerPerson) !== undefined) {
+		throw new AlthingError(
+			"usage.invalid",
+			"--rows-per-person and --sites-per-person require --federation. Without it, each person counts once, with the mean of all their rows.",
+		);
+	}
 	const client = await session.client();
 	const question = { ...(await questionOf(client, job, options)), personal };
 	const found = await client.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS });
+	const counted = found.unit === "person" ? "persons" : "records";
+	const weighting = found.unit === "person" ? " Each person counts once, with the mean of all their rows." : "";
 	session.out.result(found, ({ model, dataset, records }) =>
 		[
-			resultText(evaluationResult(found), session.out),
-			`Model ${model} on ${records} test records of ${dataset}. These metrics are exact and not charged, so do not share them.`,
+			resultText(evaluationResult(found, counted), session.out),
+			`Model ${model} on ${records} test ${counted} of ${dataset}.${weighting} These metrics are exact and not charged, so do not share them.`,
 		].join("\n\n"),
 	);
 	return exitCodes.ok;
@@ -101,10 +111,13 @@ async function acrossFederation(session: Session, job: string, options: Evaluate
 	}
 	const client = await session.client();
 	const question = await questionOf(client, job, options);
+	const { data } = options;
+	const schema = await (data === undefined ? modelSchema(client, job) : registeredSchema(client, data));
 	const { id } = await client.call("model.proposeEvaluation", {
 		...question,
 		epsilon,
 		delta,
+		...unitOf(options, schema?.person !== undefined),
 		sites,
 		maximumRecordsPerSite,
 	});
@@ -117,13 +130,10 @@ async function acrossFederation(session: Session, job: string, options: Evaluate
 async function questionOf(client: RpcClient, job: string, { data, by, against }: EvaluateOptions) {
 	const question = { job, dataset: data, against };
 	if (by === undefined || !/[=:]/.test(by)) return { ...question, by };
-	const { records } = await client.call("model.show", { job });
-	const { label, features } = records as unknown as DatasetSchema;
-	const holdsClasses = (column: string) =>
-		(label.kind === "class" && label.column === column) ||
-		("columns" in features &&
-			features.columns.some(
-				({ name, kind }) => name === column && (kind === "category" || kind === "yes-no"),
-			));
+	const holdsClasses = classColumnsOf(await modelSchema(client, job));
 	return { ...question, by: dimensionOf(by, holdsClasses) as LocalEvaluationRequest["by"] };
+}
+
+async function modelSchema(client: RpcClient, job: string): Promise<DatasetSchema> {
+	return (await client.call("model.show", { job })).records as unknown as DatasetSchema;
 }

@@ -3,6 +3,7 @@
 import { Argument, type Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { personUnitText } from "../../../src/jobs/keys/contributionBounds.ts";
 import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { roundedExact, roundedSpread } from "../../../src/jobs/results/digits.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
@@ -13,10 +14,10 @@ import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { table } from "../common/text.ts";
-import { type HoldsClasses, type QueryOptions, querySpecOf } from "../jobs/queryArguments.ts";
+import { type BoundOptions, classColumnsOf, type QueryOptions, querySpecOf, unitOf } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText, warningBlocks } from "../jobs/resultText.ts";
 
-const KINDS = ["count", "sum", "mean", "variance", "histogram", "quantiles", "topK", "contingencyTable"];
+const KINDS = ["count", "sum", "mean", "variance", "histogram", "quantiles", "topK", "contingencyTable", "persons", "rowsPerPerson"];
 
 const EXAMPLES = `
 Every query requires --data and --epsilon. Some kinds require more:
@@ -25,10 +26,14 @@ Every query requires --data and --epsilon. Some kinds require more:
   topK                             --by (categories) and --top
   contingencyTable                 --by, twice
 
+If the schema names a person, the person is the unit of privacy, and one row of each counts by default.
+
 Examples:
   althing query count --data letter-recognition --where lettr=A --epsilon 0.5
   althing query mean --data breast-cancer --column radius_mean --bounds 5,30 --epsilon 1
   althing query quantiles --data breast-cancer --column radius_mean --bounds 0,40 --fractions 0.1,0.5,0.9 --epsilon 1
+  althing query rowsPerPerson --data admissions --fractions 0.5,0.9 --epsilon 0.5
+  althing query count --data admissions --rows-per-person 8 --epsilon 1
   althing query contingencyTable --data breast-cancer --by diagnosis=benign,malignant --by radius_mean:0,10,15,20,40 \\
     --federation --epsilon 1 --delta 1e-6`;
 
@@ -37,6 +42,12 @@ interface AskOptions extends QueryOptions {
 	readonly federation?: boolean;
 	readonly timeout?: number;
 }
+
+export const SITES_PER_PERSON = [
+	"--sites-per-person <count>",
+	"number of organizations that may hold rows of the same person (default: 1)",
+	parseInteger,
+] as const;
 
 const repeated = (value: string, before: readonly string[] = []): string[] => [...before, value];
 
@@ -64,7 +75,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 				"filter by column=value or column:min..max; repeat to require several conditions",
 				repeated,
 			)
-			.option("--fractions <list>", "quantiles to compute (default: 0.25,0.5,0.75)")
+			.option("--fractions <list>", "quantiles to compute (default: 0.25,0.5,0.75; for rowsPerPerson, 0.5)")
 			.option("--top <k>", "number of categories that topK returns", parseInteger)
 			.option(
 				"--levels <levels>",
@@ -76,6 +87,10 @@ export function registerQuery(program: Command, bind: Bind): void {
 				"public bound on one organization's record count (default: the largest public size)",
 				parseInteger,
 			)
+			.option("--rows-per-person <count>", "use at most this many matching rows of each person (default: 1)", parseInteger)
+			.option("--cells-per-person <count>", "count each person in at most this many cells of a table", parseInteger)
+			.option("--rows-per-cell <count>", "count at most this many of a person's rows in one cell", parseInteger)
+			.option(...SITES_PER_PERSON)
 			.requiredOption("--epsilon <epsilon>", "epsilon to spend on the answer", parsePositive)
 			.option("--delta <delta>", "delta to spend, e.g. 1e-6; required with --federation", parsePositive)
 			.option(
@@ -87,16 +102,21 @@ export function registerQuery(program: Command, bind: Bind): void {
 		(session, [kind = ""], options) => ask(session, kind, options),
 	);
 
-	bind<{ data: string }>(
+	bind<BoundOptions & { data: string }>(
 		query
 			.command("release <file>")
 			.description("answer a file of queries with the exponential mechanism")
-			.requiredOption("--data <set>", "dataset to query"),
-		async ({ client, out }, [file = ""], { data }) => {
+			.requiredOption("--data <set>", "dataset to query")
+			.option("--rows-per-person <count>", "use at most this many matching rows of each person (default: the file's, or 1)", parseInteger),
+		async ({ client, out }, [file = ""], { data, ...bounds }) => {
 			const { readReleaseFile } = await import("../jobs/jobFile.ts");
-			const release = await readReleaseFile(file);
+			const stated = await readReleaseFile(file);
+			const hasPerson = (await registeredSchema(await client(), data))?.person !== undefined;
+			const { unit, ...flags } = unitOf(bounds, hasPerson);
+			// A unit that the file states is never replaced.
+			const release = unit ? { ...stated, privacy: { unit, ...(stated.privacy as object), ...flags } } : stated;
 			const answer = await (await client()).call("query.release", { dataset: data, release });
-			out.result(answer, ({ answers, charged }) =>
+			out.result(answer, ({ answers, person, charged }) =>
 				[
 					...warningBlocks(warningsIn(answer), out),
 					table(
@@ -109,6 +129,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 						"No answers.",
 						out.colors.bold,
 					),
+					...(person ? [personUnitText(person)] : []),
 					`Charged to ${data}: epsilon ${charged.epsilon}, delta ${charged.delta}.`,
 				].join("\n\n"),
 			);
@@ -119,7 +140,8 @@ export function registerQuery(program: Command, bind: Bind): void {
 async function ask(session: Session, kind: string, options: AskOptions): Promise<Outcome> {
 	const { out } = session;
 	const client = await session.client();
-	const query = querySpecOf(kind, options, await classColumnsOf(client, options.data));
+	const schema = await registeredSchema(client, options.data);
+	const query = querySpecOf(kind, options, classColumnsOf(schema), schema?.person !== undefined);
 	if (options.federation !== true) {
 		const answer = await client.call("query.ask", { dataset: options.data, query });
 		out.result(answer, ({ answer: found, charged }) =>
@@ -173,21 +195,12 @@ export async function answeredJob(
 	return detail;
 }
 
-/**
- * Returns a test for categorical columns. If the dataset is not registered on this node, all columns count as
- * numeric.
- */
-async function classColumnsOf(client: RpcClient, dataset: string): Promise<HoldsClasses> {
+/** Returns a dataset's schema, or undefined if it is not registered on this node. */
+export async function registeredSchema(client: RpcClient, dataset: string): Promise<DatasetSchema | undefined> {
 	try {
-		const { records } = await client.call("data.show", { name: dataset });
-		const { label, features } = records as unknown as DatasetSchema;
-		const named = "columns" in features ? features.columns : [];
-		const listed = named
-			.filter(({ kind }) => kind === "category" || kind === "yes-no")
-			.map(({ name }) => name);
-		return (column) => listed.includes(column) || (label.kind === "class" && label.column === column);
+		return (await client.call("data.show", { name: dataset })).records as unknown as DatasetSchema;
 	} catch (error) {
-		if (error instanceof AlthingError && error.code === "data.not_found") return () => false;
+		if (error instanceof AlthingError && error.code === "data.not_found") return undefined;
 		throw error;
 	}
 }

@@ -1,7 +1,12 @@
 /** Converts the command-line options of a query into its specification. */
 import { AlthingError } from "../../../crypto/error.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { ContributionChoice } from "../../../src/jobs/keys/contributionBounds.ts";
 
-export interface QueryOptions {
+/** The flags that bound one person's contribution. */
+export type BoundOptions = Omit<ContributionChoice, "unit">;
+
+export interface QueryOptions extends BoundOptions {
 	readonly column?: string;
 	readonly bounds?: string;
 	readonly by?: readonly string[];
@@ -15,7 +20,7 @@ export interface QueryOptions {
 }
 
 /** Whether a column holds classes, which are named by text, rather than numbers. */
-export type HoldsClasses = (column: string) => boolean;
+type HoldsClasses = (column: string) => boolean;
 
 /**
  * Builds the specification for `query.ask` or a query job. The node checks whether it fits the kind of query.
@@ -25,6 +30,7 @@ export function querySpecOf(
 	kind: string,
 	options: QueryOptions,
 	holdsClasses: HoldsClasses,
+	hasPerson = false,
 ): Record<string, unknown> {
 	const { column, bounds, by, where, fractions, top, levels, maximumRecords, epsilon, delta } = options;
 	const dimensions = by?.map((text) => dimensionOf(text, holdsClasses));
@@ -40,8 +46,28 @@ export function querySpecOf(
 		...(levels === undefined ? {} : { levels }),
 		...(maximumRecords === undefined ? {} : { maximumRecordsPerSite: maximumRecords }),
 		...(where === undefined ? {} : { where: where.map((text) => conditionOf(text, holdsClasses)) }),
-		privacy: { epsilon, ...(delta === undefined ? {} : { delta }) },
+		privacy: { epsilon, ...(delta === undefined ? {} : { delta }), ...unitOf(options, hasPerson) },
 	};
+}
+
+/**
+ * Returns the keys of `privacy` that make the person the unit, if the dataset has one or a bound is given. The node
+ * refuses a bound on a dataset without a person.
+ */
+export function unitOf(options: BoundOptions, hasPerson: boolean): BoundOptions & { unit?: "person" } {
+	const given = (["rowsPerPerson", "cellsPerPerson", "rowsPerCell", "sitesPerPerson"] as const).flatMap((key) =>
+		options[key] === undefined ? [] : [[key, options[key]]],
+	);
+	return hasPerson || given.length > 0 ? { unit: "person", ...Object.fromEntries(given) } : {};
+}
+
+/** Returns a test for the categorical columns of a schema. Without a schema, all columns count as numeric. */
+export function classColumnsOf(schema: DatasetSchema | undefined): HoldsClasses {
+	if (schema === undefined) return () => false;
+	const { label, features } = schema;
+	const named = "columns" in features ? features.columns : [];
+	const listed = named.filter(({ kind }) => kind === "category" || kind === "yes-no").map(({ name }) => name);
+	return (column) => listed.includes(column) || (label.kind === "class" && label.column === column);
 }
 
 /**

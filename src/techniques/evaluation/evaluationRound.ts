@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { PersonBounds } from "../../jobs/keys/privacyUnit.ts";
 import type { LocalJob } from "../../jobs/localJob.ts";
 import { passedFor } from "../../jobs/passes.ts";
 import type { Specification } from "../../jobs/specification.ts";
@@ -39,6 +40,8 @@ export const evaluationWorkerTasks: SumTasks = {
 export interface NoisedMetrics extends TestMetrics {
 	/** Standard deviation of the noise in each sum. */
 	readonly noiseRecords: number;
+	/** Present if the unit of privacy is the person. All numbers of records then count persons. */
+	readonly person?: PersonBounds;
 }
 
 /**

@@ -1,31 +1,18 @@
-/** Streams a participant's test set through a model in blocks, in constant memory. */
+/** Streams a participant's test set through a model in blocks. If the schema names a person, each person counts once. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { chunksUntil } from "../../data/batches/streamedPass.ts";
-import { RecordShaper, type RecordSource } from "../../data/columns.ts";
-import type { DatasetSchema } from "../../data/schema.ts";
-import { changed, type Split, splitterOf } from "../../data/split/split.ts";
 import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
 import { exactAuc } from "../../learning/measures/ranking.ts";
 import { type TalliedRecords, Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
 import { clamp, VALUE_STEPS } from "../queries/localVector.ts";
 import { groupNames, groupsOf } from "./groups.ts";
+import { type HeldOutBlock, type HeldOutRecords, PREDICTED_ROWS, personBlocks, rowBlocks } from "./heldOutBlocks.ts";
 import { type Predictor, predictorOf } from "./predictor.ts";
 import { type EvaluationRequest, shapeOf } from "./request.ts";
 
-export interface HeldOutRecords {
-	readonly source: RecordSource;
-	readonly description: DatasetSchema;
-	readonly split: Split;
-	/** The registered size of the test set. Any other size is an error. */
-	readonly heldOutRows: number;
-	readonly signal?: AbortSignal;
-}
-
-const BLOCK_ROWS = 256;
 /**
- * The maximum number of outputs kept for sorting (64 MiB). Above it, the AUC is computed from a fine
- * histogram.
+ * The maximum number of outputs kept for sorting (64 MiB). Above it, and where rows are weighted by person, the AUC is
+ * computed from a fine histogram.
  */
 const MAX_SORTED = 2 ** 23;
 const FINE_SCORE_BINS = 2048;
@@ -54,7 +41,7 @@ export async function exactMetrics(
 	});
 	const width = widthOf(shape);
 	const kept =
-		shape.classes > 0 && heldOutRows * width <= MAX_SORTED
+		shape.classes > 0 && description.person === undefined && heldOutRows * width <= MAX_SORTED
 			? { ...shape, outputs: new Float64Array(heldOutRows * width), labels: new Float32Array(heldOutRows) }
 			: undefined;
 	let row = 0;
@@ -82,6 +69,8 @@ export interface ParticipantQuery extends EvaluationRequest {
 	readonly shape: TallyShape;
 	/** The participant's index among those reported individually, or -1. */
 	readonly site: number;
+	/** If the unit of privacy is the person, the maximum number of rows in a person's mean. */
+	readonly rowsPerPerson?: number | undefined;
 }
 
 /**
@@ -96,26 +85,23 @@ export async function exactTally(records: HeldOutRecords, question: ParticipantQ
 
 async function* predicted(
 	records: HeldOutRecords,
-	{ models, by }: EvaluationRequest,
+	{ models, by, rowsPerPerson }: EvaluationRequest & Pick<ParticipantQuery, "rowsPerPerson">,
 ): AsyncIterable<TalliedRecords> {
 	const { description, source } = records;
 	const { classes, bounds } = shapeOf(description, by);
+	const isByPerson = (description.person ?? rowsPerPerson) !== undefined;
 	const predictors: Predictor[] = [];
 	try {
 		for (const model of models) predictors.push(await predictorOf(model));
-		for await (const block of heldOutBlocks(records)) {
+		for await (const block of isByPerson ? personBlocks(records, rowsPerPerson) : rowBlocks(records)) {
 			const given = block.labels.subarray(0, block.rows);
 			const labels = classes === 0 ? given.map((label) => clamp(label, bounds)) : given;
 			const said: Predictions[] = [];
-			for (const predictor of predictors) {
-				// Always predict a whole block. A graph for fewer rows may round differently, so one record could
-				// affect the others.
-				const outputs = await predictor.outputs(block);
-				said.push({ classes, labels, outputs: outputs.subarray(0, block.rows * widthOf({ classes })) });
-			}
+			for (const predictor of predictors)
+				said.push({ classes, labels, outputs: await outputsOf(predictor, block, widthOf({ classes })) });
 			const groups =
 				by && groupsOf(by, { description, columns: source.columns }, { ...block, features: block.codes });
-			yield { predictions: said[0]!, reference: said[1], groups };
+			yield { predictions: said[0]!, reference: said[1], groups, personStarts: block.personStarts };
 		}
 	} finally {
 		for (const predictor of predictors) await predictor.dispose();
@@ -123,34 +109,18 @@ async function* predicted(
 }
 
 /**
- * Yields test records as codes and as network inputs. A block is valid until the next is requested, and the
- * last may be empty.
+ * Returns `width` outputs for each row. It always predicts the same number of rows at once, because a graph for fewer
+ * rows may round differently, so that one record could affect the others.
  */
-async function* heldOutBlocks({ source, description, split, heldOutRows, signal }: HeldOutRecords) {
-	const shaper = new RecordShaper(source, description);
-	const { isHeldOut } = splitterOf(split, source, description);
-	const record = new Float32Array(shaper.width);
-	const columns = source.columns.length;
-	const block = {
-		codes: new Float64Array(BLOCK_ROWS * columns),
-		features: new Float32Array(BLOCK_ROWS * shaper.width),
-		labels: new Float64Array(BLOCK_ROWS),
-		rows: 0,
-	};
-	let [read, heldOut] = [0, 0];
-	for await (const chunk of chunksUntil(source, signal)) {
-		for (let row = 0; row < chunk.rows; row++) {
-			shaper.shape(chunk, row, read++, record);
-			if (!isHeldOut(chunk, row)) continue;
-			if (++heldOut > heldOutRows) throw changed(source.name);
-			for (let i = 0; i < columns; i++) block.codes[block.rows * columns + i] = chunk.columns[i]![row]!;
-			block.features.set(record, block.rows * shaper.width);
-			block.labels[block.rows] = chunk.labels[row]!;
-			if (++block.rows < BLOCK_ROWS) continue;
-			yield block;
-			block.rows = 0;
-		}
+async function outputsOf(predictor: Predictor, block: HeldOutBlock, width: number): Promise<Float64Array> {
+	const room = block.labels.length;
+	const outputs = new Float64Array(room * width);
+	for (let first = 0; first < room; first += PREDICTED_ROWS) {
+		const [from, to] = [first, first + PREDICTED_ROWS];
+		const [columns, inputs] = [block.codes.length / room, block.features.length / room];
+		const codes = block.codes.subarray(from * columns, to * columns);
+		const features = block.features.subarray(from * inputs, to * inputs);
+		outputs.set(await predictor.outputs({ codes, features }), first * width);
 	}
-	if (heldOut < heldOutRows) throw changed(source.name);
-	yield block;
+	return outputs.subarray(0, block.rows * width);
 }

@@ -8,6 +8,8 @@ export interface TallyPasses extends Evaluated {
 	readonly kind: "tally";
 	readonly shape: TallyShape;
 	readonly by: Dimension | undefined;
+	/** Present if the unit of privacy is the person. */
+	readonly rowsPerPerson?: number | undefined;
 }
 
 export function tallyPasses(tally: Omit<TallyPasses, "kind">): TallyPasses {

@@ -1,4 +1,5 @@
 /** Presents the metrics of a model, overall and by group, each with its 95 % interval. */
+import { personUnitText } from "../../jobs/keys/contributionBounds.ts";
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { type Interval, roundedInterval, roundedValue } from "../../jobs/results/digits.ts";
 import { answerDetails } from "../../jobs/results/listing.ts";
@@ -30,6 +31,8 @@ interface Comparison {
 	readonly gaps: Metrics;
 }
 
+type Counted = "records" | "persons";
+
 interface Evaluation {
 	readonly measures: Metrics;
 	readonly distance?: Metrics | undefined;
@@ -48,7 +51,7 @@ export function presentEvaluation(
 }
 
 /** Presents the metrics of a local or a federated evaluation. */
-export function evaluationResult({ measures, distance, groups }: Evaluation): ResultView {
+export function evaluationResult({ measures, distance, groups }: Evaluation, counted: Counted = "records"): ResultView {
 	const all = { ...measures, ...distance };
 	const rows = namesIn(all).map((name) => {
 		const { value, interval } = rounded(all[name]!);
@@ -57,33 +60,38 @@ export function evaluationResult({ measures, distance, groups }: Evaluation): Re
 	return {
 		tables: [
 			...(rows.length === 0 ? [] : [{ columns: ["measure", "value", "95 % interval"], rows }]),
-			...(groups === undefined ? [] : [comparison("group", groups)]),
+			...(groups === undefined ? [] : [comparison("group", groups, counted)]),
 		],
-		summary: rows.length === 0 ? ["There are too few records to report any metric."] : [],
+		summary: [
+			...(rows.length === 0 ? [`There are too few ${counted} to report any metric.`] : []),
+			...(groups !== undefined && counted === "persons" ? ["A person with rows in several groups counts in each by the share of their rows."] : []),
+		],
 	};
 }
 
 function federatedResult(answer: NoisedMetrics, { contributors, nameOf }: JobOutcome): ResultView {
-	const { sites, records, noiseRecords } = answer;
-	const { tables = [], summary = [] } = evaluationResult(answer);
+	const { sites, records, noiseRecords, person } = answer;
+	const counted = person === undefined ? "records" : "persons";
+	const { tables = [], summary = [] } = evaluationResult(answer, counted);
 	const named = sites && { ...sites, each: sites.each.map((one) => ({ ...one, name: nameOf(one.name) })) };
 	return {
 		warnings: warningsIn(answer),
-		tables: named === undefined ? tables : [...tables, comparison("organization", named)],
+		tables: named === undefined ? tables : [...tables, comparison("organization", named, counted)],
 		summary: [
 			...summary,
-			`About ${records} held-out records of ${contributors} organizations, with noise of ${Number(noiseRecords.toPrecision(2))} records in each sum.`,
-			"Metrics with too few records for that noise are left out.",
+			`About ${records} held-out ${counted} of ${contributors} organizations, with noise of ${Number(noiseRecords.toPrecision(2))} ${counted} in each sum.`,
+			`Metrics with too few ${counted} for that noise are left out.`,
+			...(person === undefined ? [] : [`Each person counts once, with the mean of their rows, or of ${person.rowsPerPerson} drawn at random if they have more.`, personUnitText(person)]),
 		],
 		details: answerDetails(answer),
 	};
 }
 
-function comparison(heading: string, { each, gaps }: Comparison): ResultTable {
+function comparison(heading: string, { each, gaps }: Comparison, counted: Counted): ResultTable {
 	const names = namesIn(...each.map(({ measures }) => measures));
 	const cells = (metrics: Metrics) => names.map((name) => (metrics[name] ? rounded(metrics[name]) : null));
 	return {
-		columns: [heading, "records", ...names.map((name) => LABELS[name])],
+		columns: [heading, counted, ...names.map((name) => LABELS[name])],
 		rows: [
 			...each.map(({ name, records, measures }) => [name, records, ...cells(measures)]),
 			["largest gap", null, ...cells(gaps)],

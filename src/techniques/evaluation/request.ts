@@ -1,8 +1,16 @@
 /** The request for a local or federated evaluation: its models and groups. */
 import type { DatasetSchema } from "../../data/schema.ts";
+import { unitKeys } from "../../jobs/keys/privacyUnit.ts";
 import type { TallyShape } from "../../learning/measures/tally.ts";
-import { cellCount, type Dimension } from "../queries/spec.ts";
+import { cellCount, type Dimension, federatedPrivacySchema } from "../queries/spec.ts";
 import type { PortableModel } from "./predictor.ts";
+
+export const evaluationPrivacySchema = federatedPrivacySchema.extend({
+	...unitKeys,
+	rowsPerPerson: unitKeys.rowsPerPerson.describe(
+		"With `unit: person`, each person counts once, with the mean of at most this many rows, drawn at random. The default is 1,024.",
+	),
+});
 
 export interface EvaluationRequest {
 	/** The model to evaluate, and optionally a second one to compare it with. */

@@ -18,6 +18,7 @@ import {
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
+import { MAX_ROWS_PER_PERSON, type PersonBounds, personBoundsOf, unitContradiction } from "../../jobs/keys/privacyUnit.ts";
 import { aboveStatedCap, statedRecordCap } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";
@@ -25,15 +26,14 @@ import type { Technique } from "../../jobs/technique.ts";
 import type { ModelName } from "../../jobs/traits.ts";
 import { PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
-import { planSums, type QueryPlan } from "../queries/plan.ts";
+import { ONE_RECORD, planSums, type QueryPlan } from "../queries/plan.ts";
 import { queryJobSchema } from "../queries/queryJob.ts";
-import { federatedPrivacySchema } from "../queries/spec.ts";
-import { oneSumPlan } from "../queries/technique.ts";
+import { oneSumPlan, oneSumPromise, unlessContradicted } from "../queries/technique.ts";
 import { evaluationWorkerTasks, metricsIn, NOT_EVALUATED } from "./evaluationRound.ts";
 import { checkedGroups, groupNames, groupsSchema } from "./groups.ts";
 import { tallyPasses } from "./passes.ts";
 import { presentEvaluation } from "./presentation.ts";
-import { shapeOf } from "./request.ts";
+import { evaluationPrivacySchema, shapeOf } from "./request.ts";
 
 const MAX_PARTICIPANTS = 256;
 const MAX_CLASSES = 1000;
@@ -66,7 +66,7 @@ export const evaluationJobSchema = queryJobSchema.omit({ query: true }).extend({
 			.describe(
 				"Peer IDs of the members whose individual accuracy and record count are revealed, with noise, to every participant.",
 			),
-		privacy: federatedPrivacySchema,
+		privacy: evaluationPrivacySchema,
 		maximumRecordsPerSite: statedRecordCap,
 	}),
 });
@@ -78,7 +78,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	name: "query",
 	modelKinds: ["trained"],
 	schema: evaluationJobSchema,
-	validated: (spec) => spec,
+	validated: (spec, where) => unlessContradicted(spec, unitContradiction(spec.evaluation.privacy), where),
 	resolved: (spec, own) => {
 		const resolved = described(spec, own);
 		if (resolved.data.description.label.kind !== "none" && tallyShape(resolved).classes <= MAX_CLASSES)
@@ -93,14 +93,15 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 		...PLAIN_ROUNDS,
 		isQuery: true,
 		rounds: 1,
-		promise: { mechanism: "distributed_gaussian", ...spec.evaluation.privacy },
+		promise: oneSumPromise(spec.evaluation.privacy, boundsOf(spec)),
 		evaluates: { models: modelsOf(spec), sites: spec.evaluation.sites },
 		recorded: { privacy: spec.evaluation.privacy, mechanism: "distributed_gaussian", model: spec.model },
 	}),
 	disclosure: ({ evaluation: { by, sites, privacy, maximumRecordsPerSite }, aggregation }) => {
 		const groups = by === undefined ? "" : `, overall and by ${by.column}`;
 		const metrics = `the model's errors and score histograms on held-out records${groups}, ${summedOver(aggregation)}`;
-		const own = "the accuracy and number of held-out records of each organization that the job lists";
+		const counted = privacy.unit === "person" ? "persons" : "records";
+		const own = `the accuracy and number of held-out ${counted} of each organization that the job lists`;
 		return statementOf(
 			[
 				aggregated("held_out_metrics", metrics, privacy),
@@ -113,15 +114,17 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	present: presentEvaluation,
 	plan: (spec, who) => {
 		const { sums, squaredSensitivity, sumsTouched } = new Tally(tallyShape(spec));
-		return planSums(
-			spec.evaluation,
-			{ length: sums.length, touched: squaredSensitivity, fractional: sumsTouched },
-			who,
-		);
+		const { length } = sums;
+		const bounds = boundsOf(spec);
+		// The mean of a person's rows is no longer than one row's vector, but it reaches more sums.
+		const fractional = bounds ? Math.min(length, bounds.rowsPerPerson * sumsTouched) : sumsTouched;
+		const person = bounds && { ...ONE_RECORD, sites: bounds.sitesPerPerson };
+		return planSums(spec.evaluation, { length, touched: squaredSensitivity, fractional, person }, who);
 	},
 	jobPlan: (spec, who, plan): SumPlan => {
 		const { by, sites, privacy } = spec.evaluation;
 		const shape = tallyShape(spec);
+		const person = boundsOf(spec);
 		const asked = {
 			hash: evaluations.hash(spec),
 			kind: "evaluation",
@@ -131,13 +134,20 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 		return {
 			...oneSumPlan(asked, who, plan),
 			initialState: () => NOT_EVALUATED,
-			answer: (state) => metricsIn(state, plan, shape, { groups: groupNames(by), sites }),
-			passes: tallyPasses({ models: modelsOf(spec), shape, by, sites }),
+			answer: (state) => {
+				const metrics = metricsIn(state, plan, shape, { groups: groupNames(by), sites });
+				return metrics && person ? { ...metrics, person } : metrics;
+			},
+			passes: tallyPasses({ models: modelsOf(spec), shape, by, sites, rowsPerPerson: person?.rowsPerPerson }),
 		};
 	},
 	unfit: (spec, own) => schemaMismatch(spec, own) ?? unfitRecords(spec, own),
 	workerTasks: async () => evaluationWorkerTasks,
 };
+
+function boundsOf({ evaluation }: EvaluationJob): PersonBounds | undefined {
+	return personBoundsOf(evaluation.privacy, MAX_ROWS_PER_PERSON);
+}
 
 function modelsOf({ model, evaluation: { against } }: EvaluationJob): ModelName[] {
 	return against === undefined ? [model] : [model, against];
