@@ -65,7 +65,13 @@ export class Evaluations implements EvaluationService {
 			...(against && { against }),
 			...(by && { by }),
 			sites: sites ? members().map(({ peer }) => peer) : [],
-			privacy: { epsilon, delta, ...(unit && { unit }), ...(rowsPerPerson && { rowsPerPerson }), ...(sitesPerPerson && { sitesPerPerson }) },
+			privacy: {
+				epsilon,
+				delta,
+				...(unit && { unit }),
+				...(rowsPerPerson && { rowsPerPerson }),
+				...(sitesPerPerson && { sitesPerPerson }),
+			},
 			...(maximumRecordsPerSite === undefined ? {} : { maximumRecordsPerSite }),
 		};
 		const name = `evaluate-${measured.record.id}`;

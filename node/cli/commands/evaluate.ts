@@ -55,7 +55,11 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 			.option("--sites", "compare organizations; all of them learn each one's noisy accuracy")
 			.option("--epsilon <epsilon>", "epsilon to spend on the metrics", parsePositive)
 			.option("--delta <delta>", "delta to spend on the metrics, e.g. 1e-6", parsePositive)
-			.option("--rows-per-person <count>", "average at most this many rows of each person (default: 1024)", parseInteger)
+			.option(
+				"--rows-per-person <count>",
+				"average at most this many rows of each person (default: 1024)",
+				parseInteger,
+			)
 			.option(...SITES_PER_PERSON)
 			.option(
 				"--maximum-records <count>",
@@ -91,7 +95,8 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	const question = { ...(await questionOf(client, job, options)), personal };
 	const found = await client.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS });
 	const counted = found.unit === "person" ? "persons" : "records";
-	const weighting = found.unit === "person" ? " Each person counts once, with the mean of all their rows." : "";
+	const weighting =
+		found.unit === "person" ? " Each person counts once, with the mean of all their rows." : "";
 	session.out.result(found, ({ model, dataset, records }) =>
 		[
 			resultText(evaluationResult(found, counted), session.out),

@@ -14,10 +14,27 @@ import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { table } from "../common/text.ts";
-import { type BoundOptions, classColumnsOf, type QueryOptions, querySpecOf, unitOf } from "../jobs/queryArguments.ts";
+import {
+	type BoundOptions,
+	classColumnsOf,
+	type QueryOptions,
+	querySpecOf,
+	unitOf,
+} from "../jobs/queryArguments.ts";
 import { jobResultText, resultText, warningBlocks } from "../jobs/resultText.ts";
 
-const KINDS = ["count", "sum", "mean", "variance", "histogram", "quantiles", "topK", "contingencyTable", "persons", "rowsPerPerson"];
+const KINDS = [
+	"count",
+	"sum",
+	"mean",
+	"variance",
+	"histogram",
+	"quantiles",
+	"topK",
+	"contingencyTable",
+	"persons",
+	"rowsPerPerson",
+];
 
 const EXAMPLES = `
 Every query requires --data and --epsilon. Some kinds require more:
@@ -87,9 +104,21 @@ export function registerQuery(program: Command, bind: Bind): void {
 				"public bound on one organization's record count (default: the largest public size)",
 				parseInteger,
 			)
-			.option("--rows-per-person <count>", "use at most this many matching rows of each person (default: 1)", parseInteger)
-			.option("--cells-per-person <count>", "count each person in at most this many cells of a table", parseInteger)
-			.option("--rows-per-cell <count>", "count at most this many of a person's rows in one cell", parseInteger)
+			.option(
+				"--rows-per-person <count>",
+				"use at most this many matching rows of each person (default: 1)",
+				parseInteger,
+			)
+			.option(
+				"--cells-per-person <count>",
+				"count each person in at most this many cells of a table",
+				parseInteger,
+			)
+			.option(
+				"--rows-per-cell <count>",
+				"count at most this many of a person's rows in one cell",
+				parseInteger,
+			)
 			.option(...SITES_PER_PERSON)
 			.requiredOption("--epsilon <epsilon>", "epsilon to spend on the answer", parsePositive)
 			.option("--delta <delta>", "delta to spend, e.g. 1e-6; required with --federation", parsePositive)
@@ -107,14 +136,20 @@ export function registerQuery(program: Command, bind: Bind): void {
 			.command("release <file>")
 			.description("answer a file of queries with the exponential mechanism")
 			.requiredOption("--data <set>", "dataset to query")
-			.option("--rows-per-person <count>", "use at most this many matching rows of each person (default: the file's, or 1)", parseInteger),
+			.option(
+				"--rows-per-person <count>",
+				"use at most this many matching rows of each person (default: the file's, or 1)",
+				parseInteger,
+			),
 		async ({ client, out }, [file = ""], { data, ...bounds }) => {
 			const { readReleaseFile } = await import("../jobs/jobFile.ts");
 			const stated = await readReleaseFile(file);
 			const hasPerson = (await registeredSchema(await client(), data))?.person !== undefined;
 			const { unit, ...flags } = unitOf(bounds, hasPerson);
 			// A unit that the file states is never replaced.
-			const release = unit ? { ...stated, privacy: { unit, ...(stated.privacy as object), ...flags } } : stated;
+			const release = unit
+				? { ...stated, privacy: { unit, ...(stated.privacy as object), ...flags } }
+				: stated;
 			const answer = await (await client()).call("query.release", { dataset: data, release });
 			out.result(answer, ({ answers, person, charged }) =>
 				[
@@ -196,7 +231,10 @@ export async function answeredJob(
 }
 
 /** Returns a dataset's schema, or undefined if it is not registered on this node. */
-export async function registeredSchema(client: RpcClient, dataset: string): Promise<DatasetSchema | undefined> {
+export async function registeredSchema(
+	client: RpcClient,
+	dataset: string,
+): Promise<DatasetSchema | undefined> {
 	try {
 		return (await client.call("data.show", { name: dataset })).records as unknown as DatasetSchema;
 	} catch (error) {

@@ -55,8 +55,8 @@ export function querySpecOf(
  * refuses a bound on a dataset without a person.
  */
 export function unitOf(options: BoundOptions, hasPerson: boolean): BoundOptions & { unit?: "person" } {
-	const given = (["rowsPerPerson", "cellsPerPerson", "rowsPerCell", "sitesPerPerson"] as const).flatMap((key) =>
-		options[key] === undefined ? [] : [[key, options[key]]],
+	const given = (["rowsPerPerson", "cellsPerPerson", "rowsPerCell", "sitesPerPerson"] as const).flatMap(
+		(key) => (options[key] === undefined ? [] : [[key, options[key]]]),
 	);
 	return hasPerson || given.length > 0 ? { unit: "person", ...Object.fromEntries(given) } : {};
 }

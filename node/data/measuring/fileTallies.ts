@@ -2,6 +2,7 @@
  * Reads a file that has no schema, for its header, size and exact histograms. The results are for the
  * operator only.
  */
+import { AlthingError } from "../../../crypto/error.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
@@ -13,8 +14,10 @@ import { tableTexts } from "../sources/engine/tableTexts.ts";
 import { pointConventionOf } from "../sources/sourceFormats.ts";
 import { ColumnTally } from "./columnTally.ts";
 import type { MeasuringPlan } from "./measuringPlan.ts";
+import { oneRowOfEach } from "./personRows.ts";
 
 export interface FileTallies {
+	/** The number of rows that were tallied: all of them, or one of each person. */
 	readonly rows: number;
 	/** The histogram of each undeclared column. */
 	readonly columns: ReadonlyMap<string, ColumnTally>;
@@ -27,7 +30,7 @@ export interface FileTallies {
 
 export interface UndescribedFile {
 	readonly header: readonly string[];
-	/** The number of records, rounded up to two digits. */
+	/** The number of records, or of persons, rounded up to two digits. */
 	readonly publicRows: number;
 	/** Reads all records. Memory is bounded, except for two bytes per record for each integer column. */
 	tally(plan: MeasuringPlan): Promise<FileTallies>;
@@ -39,10 +42,11 @@ const LIMITS = { threads: 1, memoryMiB: 512 };
 
 /**
  * Opens a file for the duration of `use`.
+ * @param file with `person`, the tallies count one row of each person, drawn at random
  * @throws AlthingError `data.*` if the file cannot be read
  */
 export async function withUndescribedFile<T>(
-	file: NamedFile,
+	file: NamedFile & { readonly person?: string | undefined },
 	stated: StatedFormats,
 	use: (file: UndescribedFile) => Promise<T>,
 ): Promise<T> {
@@ -55,25 +59,37 @@ export async function withUndescribedFile<T>(
 			throw table.explain(error);
 		});
 
-	async function pass(readers: ReadonlyMap<string, CellReader>): Promise<void> {
+	async function pass(readers: ReadonlyMap<string, CellReader>, isDrawn?: Uint8Array): Promise<void> {
 		const places = table.columns.flatMap(({ name }, place) => (readers.has(name) ? [place] : []));
 		if (places.length === 0) return;
-		for await (const chunk of texts.chunks(places))
+		let first = 0;
+		for await (const chunk of texts.chunks(places)) {
 			for (const [index, place] of places.entries()) {
 				const read = readers.get(table.columns[place]!.name)!;
-				for (const cell of chunk[index]!) read(cell);
+				let row = first;
+				for (const cell of chunk[index]!) if (isDrawn === undefined || isDrawn[row++] === 1) read(cell);
 			}
+			first += chunk[0]!.length;
+		}
 	}
 
 	try {
 		const counted = () => explained(connection.runAndReadAll(`SELECT count(*) FROM ${table.from}`));
-		const rows = table.records ?? Number((await counted()).getRows()[0]?.[0]);
+		const allRows = table.records ?? Number((await counted()).getRows()[0]?.[0]);
+		const drawn =
+			file.person === undefined ? undefined : await oneRowOfEach(table, texts, file.person, allRows);
+		const rows = drawn?.persons ?? allRows;
 		const publicRows = roundedCount(rows);
 		const header = table.columns.map(({ name }) => name);
 		// Unnamed columns at the end are listed whether or not a record fills them.
 		for (let place = header.length; place < (format?.cells ?? 0); place++) header.push(`column ${place + 1}`);
 
 		const tally = async (plan: MeasuringPlan): Promise<FileTallies> => {
+			if (plan.person !== file.person)
+				throw new AlthingError(
+					"data.no_person",
+					"The file and its measuring plan name different person columns.",
+				);
 			const { formats, toRestate, warnings } = await decideFormats({
 				source: table.name,
 				texts,
@@ -106,12 +122,12 @@ export async function withUndescribedFile<T>(
 					});
 				}
 			}
-			await pass(readers);
+			await pass(readers, drawn?.isDrawn);
 			const again = plan.columns.flatMap(({ name }) => {
 				const read = columns.get(name)!.secondPass();
 				return read === undefined ? [] : [[name, read] as const];
 			});
-			await pass(new Map(again));
+			await pass(new Map(again), drawn?.isDrawn);
 			const ofColumns = table.columns.flatMap(({ name, warning }) => (readers.has(name) && warning) || []);
 			return {
 				rows,

@@ -22,12 +22,12 @@ export const MAX_CATEGORIES = 1000;
  */
 export function schemaOf(
 	name: string,
-	{ header, label: labelName, declared }: MeasuringPlan,
+	{ header, label: labelName, declared, person }: MeasuringPlan,
 	findings: Findings,
 	maxCategories = MAX_CATEGORIES,
 ): DatasetSchema | undefined {
 	const label = labelOf(labelName, declared.get(labelName), findings.get(labelName));
-	const others = header.filter((column) => column !== labelName);
+	const others = header.filter((column) => column !== labelName && column !== person);
 	const columns = others.flatMap((column) => {
 		const found = findings.get(column);
 		const kept =
@@ -41,6 +41,7 @@ export function schemaOf(
 		name,
 		label,
 		features: { scale: "symmetric", columns },
+		...(person === undefined ? {} : { person }),
 		...(ignore.length === 0 ? {} : { ignore }),
 	};
 }

@@ -21,7 +21,9 @@ export interface MeasuringRequest {
 	readonly header: readonly string[];
 	readonly label: string;
 	readonly declared: ReadonlyMap<string, Declaration>;
-	/** The number of records, rounded up to two digits. */
+	/** The person column, if the person is the unit of privacy. It is never measured. */
+	readonly person?: string | undefined;
+	/** The number of records, or of persons, rounded up to two digits. */
 	readonly publicRows: number;
 	/** The total for all histograms. */
 	readonly epsilon: number;
@@ -63,7 +65,9 @@ const ROWS_PER_SIGMA_FOR_VALUES = 14;
  * Plans as much as the file's size allows: all columns, only their categories, or only the label's classes.
  */
 export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
-	const { header, label, declared, publicRows, epsilon, delta } = request;
+	const { header, label, person, publicRows, epsilon, delta } = request;
+	const declared = new Map(request.declared);
+	if (person !== undefined) declared.set(person, { kind: "ignored" });
 	const features = header.filter((name) => name !== label && !declared.has(name) && !isIdentifierName(name));
 	const selectionDelta = SELECTION_SHARE * delta;
 	const noiseMultiplier = gaussianNoiseMultiplier(epsilon, accountedDelta(delta));
@@ -85,7 +89,7 @@ export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
 	const hasRows = (columns: readonly MeasuredColumn[], perSigma: number): boolean =>
 		columns.every(({ selection }) => publicRows >= perSigma * selection.sigma);
 
-	const common = { ...request, noiseMultiplier, selectionDelta };
+	const common = { ...request, declared, noiseMultiplier, selectionDelta };
 	const all = columnsFor(features, true);
 	if (hasRows(all, ROWS_PER_SIGMA_FOR_BOUNDS)) return { ...common, isSmall: false, columns: all };
 	const values = columnsFor(features, false);

@@ -58,6 +58,10 @@ async function reading<T>(
 	}
 }
 
+function groupingOf({ settings }: StreamedSet) {
+	return { memoryMiB: settings.batchMemoryMiB, folder: settings.copiesFolder };
+}
+
 async function evaluate(
 	task: Extract<StreamTask, { kind: "figures" | "tally" }>,
 	source: RecordSource,
@@ -65,7 +69,14 @@ async function evaluate(
 	const { exactMetrics, exactTally } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
 	const { description, splitKey: key, split: kind, heldOutRows } = task.set;
 	const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
-	const records = { source, description, split, heldOutRows, signal: ending.signal };
+	const records = {
+		source,
+		description,
+		split,
+		heldOutRows,
+		signal: ending.signal,
+		grouping: groupingOf(task.set),
+	};
 	return task.kind === "figures"
 		? { kind: "figures", figures: await exactMetrics(records, task.question) }
 		: { kind: "sums", sums: await exactTally(records, task.question) };
@@ -134,7 +145,9 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 		}
 		case "sums": {
 			const { set, query } = task;
-			const sums = await reading(set, (source) => streamedSums(source, set.description, query, signal));
+			const sums = await reading(set, (source) =>
+				streamedSums(source, set.description, query, { ...groupingOf(set), signal }),
+			);
 			return { result: { kind: "sums", sums }, transfer: [sums.buffer as ArrayBuffer] };
 		}
 	}

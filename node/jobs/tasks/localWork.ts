@@ -232,7 +232,8 @@ export class LocalWork {
 		if (isTallyPasses(passes)) {
 			const source = datasets.source(spec.data.set);
 			const models = await this.#options.evaluatedModels.released(passes.models, source.description);
-			const question = { models, shape: passes.shape, by: passes.by, site: passes.sites.indexOf(this.self) };
+			const { shape, by, rowsPerPerson } = passes;
+			const question = { models, shape, by, rowsPerPerson, site: passes.sites.indexOf(this.self) };
 			return { kind: "sums", sums: await streams.tally(source, question) };
 		}
 		if (isRoundPasses(passes)) {

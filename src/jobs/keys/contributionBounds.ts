@@ -44,7 +44,10 @@ export function contributionBoundsOf(privacy: ContributionChoice): ContributionB
  * Returns the conflict among the keys, if there is one.
  * @param hasCells whether the statistic has several cells that a row can fall in
  */
-export function contributionContradiction(privacy: ContributionChoice, hasCells: boolean): string | undefined {
+export function contributionContradiction(
+	privacy: ContributionChoice,
+	hasCells: boolean,
+): string | undefined {
 	const key = cellKeyIn(privacy);
 	if (key === undefined) return unitContradiction(privacy);
 	const bounds = contributionBoundsOf(privacy);

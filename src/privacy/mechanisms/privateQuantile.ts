@@ -83,7 +83,10 @@ export function privateQuantile(
 	};
 }
 
-function scoresOfCells({ starts, lengths, scores }: ReturnType<typeof runsOf>, gridCells: number): Float64Array {
+function scoresOfCells(
+	{ starts, lengths, scores }: ReturnType<typeof runsOf>,
+	gridCells: number,
+): Float64Array {
 	const all = new Float64Array(gridCells);
 	for (const [run, start] of starts.entries()) all.fill(scores[run]!, start, start + lengths[run]!);
 	return all;

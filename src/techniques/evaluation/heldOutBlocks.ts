@@ -82,7 +82,9 @@ function shaped(group: PersonBlock, starts: Uint32Array, shaper: RecordShaper): 
 	const { codes, features, labels } = roomFor(rows, width, shaper.width);
 	codes.set(group.features.subarray(first * width, end * width));
 	labels.set(group.labels.subarray(first, end));
-	const columns = group.columns.map((_, i) => Float64Array.from({ length: rows }, (_, row) => codes[row * width + i]!));
+	const columns = group.columns.map((_, i) =>
+		Float64Array.from({ length: rows }, (_, row) => codes[row * width + i]!),
+	);
 	const chunk = { rows, columns, labels };
 	for (let row = 0; row < rows; row++) shaper.shape(chunk, row, row, features.subarray(row * shaper.width));
 	return { codes, features, labels, rows, personStarts: starts.map((start) => start - first) };

@@ -6,7 +6,13 @@ import { type TalliedRecords, Tally, type TallyShape } from "../../learning/meas
 import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
 import { clamp, VALUE_STEPS } from "../queries/localVector.ts";
 import { groupNames, groupsOf } from "./groups.ts";
-import { type HeldOutBlock, type HeldOutRecords, PREDICTED_ROWS, personBlocks, rowBlocks } from "./heldOutBlocks.ts";
+import {
+	type HeldOutBlock,
+	type HeldOutRecords,
+	PREDICTED_ROWS,
+	personBlocks,
+	rowBlocks,
+} from "./heldOutBlocks.ts";
 import { type Predictor, predictorOf } from "./predictor.ts";
 import { type EvaluationRequest, shapeOf } from "./request.ts";
 

@@ -51,7 +51,10 @@ export function presentEvaluation(
 }
 
 /** Presents the metrics of a local or a federated evaluation. */
-export function evaluationResult({ measures, distance, groups }: Evaluation, counted: Counted = "records"): ResultView {
+export function evaluationResult(
+	{ measures, distance, groups }: Evaluation,
+	counted: Counted = "records",
+): ResultView {
 	const all = { ...measures, ...distance };
 	const rows = namesIn(all).map((name) => {
 		const { value, interval } = rounded(all[name]!);
@@ -64,7 +67,9 @@ export function evaluationResult({ measures, distance, groups }: Evaluation, cou
 		],
 		summary: [
 			...(rows.length === 0 ? [`There are too few ${counted} to report any metric.`] : []),
-			...(groups !== undefined && counted === "persons" ? ["A person with rows in several groups counts in each by the share of their rows."] : []),
+			...(groups !== undefined && counted === "persons"
+				? ["A person with rows in several groups counts in each by the share of their rows."]
+				: []),
 		],
 	};
 }
@@ -81,7 +86,12 @@ function federatedResult(answer: NoisedMetrics, { contributors, nameOf }: JobOut
 			...summary,
 			`About ${records} held-out ${counted} of ${contributors} organizations, with noise of ${Number(noiseRecords.toPrecision(2))} ${counted} in each sum.`,
 			`Metrics with too few ${counted} for that noise are left out.`,
-			...(person === undefined ? [] : [`Each person counts once, with the mean of their rows, or of ${person.rowsPerPerson} drawn at random if they have more.`, personUnitText(person)]),
+			...(person === undefined
+				? []
+				: [
+						`Each person counts once, with the mean of their rows, or of ${person.rowsPerPerson} drawn at random if they have more.`,
+						personUnitText(person),
+					]),
 		],
 		details: answerDetails(answer),
 	};

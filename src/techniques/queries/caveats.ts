@@ -2,7 +2,11 @@
 
 import { type Bounds, columnsOf, dayOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
-import { boundedRowsText, type ContributionBounds, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
+import {
+	boundedRowsText,
+	type ContributionBounds,
+	contributionBoundsOf,
+} from "../../jobs/keys/contributionBounds.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
 import { type AnswerWarning, warningsField, warningsIn } from "../../jobs/results/answerWarnings.ts";
 import type { Caveats, QueryAnswer } from "./answer.ts";

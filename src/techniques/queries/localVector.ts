@@ -65,7 +65,9 @@ export function inUnits(sums: Float64Array, plan: LocalVectorPlan): Int32Array {
 /** A query without the keys that do not affect its vector. */
 type Question = Distributed<QuerySpec>;
 type Distributed<Spec> = Spec extends QuerySpec
-	? Omit<Spec, "privacy" | "maximumRecordsPerSite" | "k" | "fractions"> & { readonly privacy?: ContributionChoice | undefined }
+	? Omit<Spec, "privacy" | "maximumRecordsPerSite" | "k" | "fractions"> & {
+			readonly privacy?: ContributionChoice | undefined;
+		}
 	: never;
 
 /**
@@ -73,14 +75,20 @@ type Distributed<Spec> = Spec extends QuerySpec
  * person's rows are bounded after the conditions are applied.
  * @param words draws among a person's rows
  */
-export function exactSums(records: Queried, spec: Question, length: number, words?: RandomWords): Float64Array {
+export function exactSums(
+	records: Queried,
+	spec: Question,
+	length: number,
+	words?: RandomWords,
+): Float64Array {
 	if ("sums" in records) return records.sums;
 	const sums = new Float64Array(length);
 	const meets = rowFilter(records, spec.where, "column" in spec ? [spec.column] : []);
 	const { dataset } = records;
 	const bounds = contributionBoundsOf(spec.privacy ?? {});
 	if (spec.kind === "rowsPerPerson") {
-		for (const rows of matchingRows(dataset, meets)) addToTree(sums, rowCountCell(rows.length), ROW_COUNT_LEVELS);
+		for (const rows of matchingRows(dataset, meets))
+			addToTree(sums, rowCountCell(rows.length), ROW_COUNT_LEVELS);
 		return sums;
 	}
 	const add = contributionOf(records, spec, sums);
@@ -108,7 +116,11 @@ function totalOf(
 ): (rows: readonly number[]) => number {
 	const value = numberOf(records, spec.column);
 	const largest = sumScale(spec);
-	return (rows) => steps(rows.reduce((total, row) => total + clamp(value(row), spec.bounds) / largest, 0), maxRows);
+	return (rows) =>
+		steps(
+			rows.reduce((total, row) => total + clamp(value(row), spec.bounds) / largest, 0),
+			maxRows,
+		);
 }
 
 /** Returns a row's cell in row-major order, or -1 for a row outside the public domain. */

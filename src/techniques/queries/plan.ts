@@ -143,7 +143,8 @@ export function planSums(spec: Asked, layout: SumLayout, who: Participation): Qu
 		return plan;
 	}
 	const counted = person === undefined ? "records" : "persons";
-	const lowerBounds = lInfinity * sites > 1 ? " Lower bounds on a person's contribution also need less room." : "";
+	const lowerBounds =
+		lInfinity * sites > 1 ? " Lower bounds on a person's contribution also need less room." : "";
 	throw new AlthingError(
 		"privacy.no_headroom",
 		`The sum over ${who.participants} organizations of up to ${cap} ${counted} each, with noise ${noiseMultiplier.toPrecision(3)} times the sensitivity, does not fit integers modulo 2^${MODULUS_BITS} with enough resolution. ${spec.maximumRecordsPerSite === undefined ? "Use a smaller epsilon, whose noise needs less resolution, or register a smaller dataset or capacity" : "Lower maximumRecordsPerSite or leave it out"}.${lowerBounds}`,

@@ -30,7 +30,11 @@ export function queryResult(answer: QueryAnswer): ResultView {
 	const { clampedTo, person } = answer;
 	const { tables, summary = [] } = estimatesOf(answer);
 	const clamped = clampedTo ? [`Values outside ${clampedTo.join(" to ")} count as the nearest bound.`] : [];
-	return { warnings: warningsIn(answer), tables, summary: [...summary, ...clamped, ...(person ? [personUnitText(person)] : [])] };
+	return {
+		warnings: warningsIn(answer),
+		tables,
+		summary: [...summary, ...clamped, ...(person ? [personUnitText(person)] : [])],
+	};
 }
 
 function estimatesOf(answer: QueryAnswer): ResultView {

@@ -223,7 +223,11 @@ function selectionOf(query: ReleaseQuery, share: Share): Selection {
 }
 
 /** Returns the matching rows, bounded for each person if that is the unit of privacy. */
-function usedRows({ dataset }: QueryRecords, privacy: Share["privacy"], meets: (row: number) => boolean): number[] {
+function usedRows(
+	{ dataset }: QueryRecords,
+	privacy: Share["privacy"],
+	meets: (row: number) => boolean,
+): number[] {
 	const bounds = contributionBoundsOf(privacy ?? {});
 	if (bounds === undefined) return Array.from({ length: dataset.rows }, (_, row) => row).filter(meets);
 	return [...contributedRows(dataset, bounds, (row) => (meets(row) ? 0 : -1))].flat();
@@ -244,7 +248,10 @@ function nearestAnswer(
 	const { answers } = query;
 	const unit = query.kind === "sum" ? sumScale(query) : 1;
 	const { least, largest, step } = answers;
-	const mechanism = exponentialMechanism({ epsilon, sensitivity: weight * VALUE_STEPS, monotone: false }, words);
+	const mechanism = exponentialMechanism(
+		{ epsilon, sensitivity: weight * VALUE_STEPS, monotone: false },
+		words,
+	);
 	const toSteps = (answer: number) => Math.round((answer / unit) * VALUE_STEPS);
 	if (![least, largest].every((end) => Math.abs(toSteps(end)) <= FARTHEST_STEPS)) {
 		throw new AlthingError(

@@ -177,7 +177,8 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 				.describe("Quantiles of a column. They are `null` if the noisy count is below 5 standard errors."),
 			column: columnName,
 			bounds: boundsSchema,
-			fractions: fractionsSchema.default([0.25, 0.5, 0.75])
+			fractions: fractionsSchema
+				.default([0.25, 0.5, 0.75])
 				.describe("The quantiles to estimate, as fractions."),
 			levels: z
 				.int()
@@ -258,7 +259,11 @@ export function queryContradiction({ kind, privacy }: QuerySpec): string | undef
  * Validates a query against its schema, and then against the rules that involve several keys.
  * @throws AlthingError `query.invalid` naming each invalid key
  */
-export function parsedQuery<T>(value: unknown, schema: z.ZodType<T>, contradiction: (query: T) => string | undefined): T {
+export function parsedQuery<T>(
+	value: unknown,
+	schema: z.ZodType<T>,
+	contradiction: (query: T) => string | undefined,
+): T {
 	const parsed = schema.safeParse(value);
 	if (parsed.success) {
 		const problem = contradiction(parsed.data);

@@ -37,7 +37,10 @@ export async function streamedSums(
 	return sums;
 }
 
-async function* rowBlocks(source: RecordSource, signal?: AbortSignal): AsyncIterable<Omit<CodedRecords, "labelNames">> {
+async function* rowBlocks(
+	source: RecordSource,
+	signal?: AbortSignal,
+): AsyncIterable<Omit<CodedRecords, "labelNames">> {
 	for await (const { rows, columns, labels } of chunksUntil(source, signal)) {
 		const features = new Float64Array(rows * columns.length);
 		for (const [i, column] of columns.entries())

@@ -121,7 +121,10 @@ export function oneSumPromise(
 ): PrivacyGuarantee {
 	const promise = { mechanism: "distributed_gaussian", epsilon, delta };
 	if (bounds === undefined) return promise;
-	return { ...promise, person: { rowsPerPerson: bounds.rowsPerPerson, sitesPerPerson: bounds.sitesPerPerson } };
+	return {
+		...promise,
+		person: { rowsPerPerson: bounds.rowsPerPerson, sitesPerPerson: bounds.sitesPerPerson },
+	};
 }
 
 interface AskedSum {

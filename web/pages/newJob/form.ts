@@ -30,6 +30,8 @@ const TECHNIQUES: Typed = {
 	query: "Federated query",
 	differential_privacy: "Local training (central DP)",
 };
+/** The queries that count each person once. */
+const ONCE_PER_PERSON = ["persons", "rowsPerPerson"];
 const TRAINING_SHARE = 0.8;
 const BINS = 10;
 
@@ -125,7 +127,7 @@ function askTraining(form: Form, { records, rows }: Surroundings["dataset"], sit
 		isTrees ? 10 : 5,
 		"In rounds. Frequent evaluation is noisier.",
 	);
-	askPrivacy(form, "privacy");
+	askPrivacy(form, "privacy", (records as DatasetSchema).person !== undefined);
 	form.fixed["privacy.mechanism"] = "distributed_gaussian";
 	if (isTrees) return;
 	form.ask("number", "privacy.clippingNorm", "Clipping norm", 1, "Maximum norm of each record's gradient.");
@@ -149,23 +151,32 @@ function askTraining(form: Form, { records, rows }: Surroundings["dataset"], sit
 	);
 }
 
-function askPrivacy(form: Form, under: string): void {
+function askPrivacy(form: Form, under: string, hasPerson: boolean): void {
+	const unit = hasPerson ? "person" : "record";
 	form.group("Privacy");
-	form.ask("number", `${under}.epsilon`, "Epsilon", 1, "Per record, for the whole job.");
-	form.ask("number", `${under}.delta`, "Delta", "1e-6", "Well below 1 / number of records.");
+	form.ask("number", `${under}.epsilon`, "Epsilon", 1, `Per ${unit}, for the whole job.`);
+	form.ask("number", `${under}.delta`, "Delta", "1e-6", `Well below 1 / number of ${unit}s.`);
+	if (!hasPerson) return;
+	form.fixed[`${under}.unit`] = unit;
+	form.ask(
+		"number",
+		`${under}.sitesPerPerson`,
+		"Organizations per person",
+		1,
+		"The most that hold rows of one person.",
+	);
 }
 
 function askQuery(form: Form, dataset: Surroundings["dataset"]): void {
 	form.group("Query");
-	const kind = form.choose("query.kind", "Statistic", [
-		"count",
-		"histogram",
-		"mean",
-		"sum",
-		"variance",
-		"quantiles",
-	]);
-	if (kind !== "count") {
+	const hasPerson = (dataset.records as DatasetSchema).person !== undefined;
+	const kind = form.choose(
+		"query.kind",
+		"Statistic",
+		["count", "histogram", "mean", "sum", "variance", "quantiles", ...(hasPerson ? ONCE_PER_PERSON : [])],
+		(name) => (name === "rowsPerPerson" ? "Rows per person" : formatWords(name)),
+	);
+	if (kind !== "count" && !ONCE_PER_PERSON.includes(kind)) {
 		const isHistogram = kind === "histogram";
 		const columns = columnsOf(dataset).filter(({ bounds }) => isHistogram || bounds !== undefined);
 		const name = form.choose(
@@ -190,7 +201,15 @@ function askQuery(form: Form, dataset: Surroundings["dataset"]): void {
 				"Values outside the bounds are clamped.",
 			);
 	}
-	askPrivacy(form, "query.privacy");
+	askPrivacy(form, "query.privacy", hasPerson);
+	if (hasPerson && !ONCE_PER_PERSON.includes(kind))
+		form.ask(
+			"number",
+			"query.privacy.rowsPerPerson",
+			"Rows per person",
+			1,
+			"At most this many count. The noise grows with it.",
+		);
 }
 
 /** Returns the columns that the form can query, label first. Date columns require editing the file. */

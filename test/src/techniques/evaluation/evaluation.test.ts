@@ -15,11 +15,8 @@ import {
 	type NoisedMetrics,
 } from "../../../../src/techniques/evaluation/evaluationRound.ts";
 import { checkedGroups } from "../../../../src/techniques/evaluation/groups.ts";
-import {
-	exactMetrics,
-	exactTally,
-	type HeldOutRecords,
-} from "../../../../src/techniques/evaluation/heldOutPass.ts";
+import type { HeldOutRecords } from "../../../../src/techniques/evaluation/heldOutBlocks.ts";
+import { exactMetrics, exactTally } from "../../../../src/techniques/evaluation/heldOutPass.ts";
 import type { TallyPasses } from "../../../../src/techniques/evaluation/passes.ts";
 import { evaluations, type ResolvedEvaluationJob } from "../../../../src/techniques/evaluation/technique.ts";
 import { inUnits, VALUE_STEPS } from "../../../../src/techniques/queries/localVector.ts";
@@ -101,7 +98,7 @@ async function recordsOf(
 		heldOutFraction: 0.2,
 		every: [{ part: "heldOut", rows: 1, take: ({ features }) => void doses.push(100 * features[0]!) }],
 	});
-	return { source, description, split, heldOutRows, doses };
+	return { source, description, split, heldOutRows, doses, grouping: { memoryMiB: 16 } };
 }
 
 /** Says class 1 above a dose of 50. */
