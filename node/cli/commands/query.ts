@@ -3,11 +3,13 @@
 import { Argument, type Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { personUnitText } from "../../../src/jobs/keys/contributionBounds.ts";
+import type { PersonBounds } from "../../../src/jobs/keys/privacyUnit.ts";
 import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { roundedExact, roundedSpread } from "../../../src/jobs/results/digits.ts";
+import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { queryResult } from "../../../src/techniques/queries/presentation.ts";
+import type { LocalAnswer } from "../../api/data/queries.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
@@ -164,8 +166,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 						"No answers.",
 						out.colors.bold,
 					),
-					...(person ? [personUnitText(person)] : []),
-					`Charged to ${data}: epsilon ${charged.epsilon}, delta ${charged.delta}.`,
+					chargedText(data, charged, person),
 				].join("\n\n"),
 			);
 		},
@@ -182,7 +183,7 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 		out.result(answer, ({ answer: found, charged }) =>
 			[
 				resultText(queryResult(found as unknown as QueryAnswer), out),
-				`Charged to ${options.data}: epsilon ${charged.epsilon}, delta ${charged.delta}.`,
+				chargedText(options.data, charged, (found as unknown as QueryAnswer).person),
 			].join("\n\n"),
 		);
 		return exitCodes.ok;
@@ -201,6 +202,15 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 		[jobResultText(detail, out), `Answered by ${survivors} organizations together.`].join("\n\n"),
 	);
 	return exitCodes.ok;
+}
+
+function chargedText(
+	dataset: string,
+	{ epsilon, delta }: LocalAnswer["charged"],
+	person?: PersonBounds,
+): string {
+	const unit = person === undefined ? "" : ` ${unitText({ unit: "person", ...person })}`;
+	return `Charged to ${dataset}: epsilon ${epsilon}, delta ${delta}${unit}.`;
 }
 
 /**

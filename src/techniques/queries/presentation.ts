@@ -3,7 +3,7 @@ import { personUnitText } from "../../jobs/keys/contributionBounds.ts";
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { roundedInterval, roundedSpread, roundedValue } from "../../jobs/results/digits.ts";
 import type { Cell, JobOutcome, Presentation, ResultView } from "../../jobs/results/presentation.ts";
-import type { QueryAnswer } from "./answer.ts";
+import type { Caveats, QueryAnswer } from "./answer.ts";
 import type { Estimate } from "./estimate.ts";
 import type { NoisyCounts } from "./tables.ts";
 
@@ -18,22 +18,25 @@ export function presentQuery(
 ): Presentation {
 	const { kind, column } = query;
 	const caption = column && `The ${kind} of ${column}.`;
+	const { person } = (answer ?? {}) as Caveats;
+	const result = answer && queryResult(answer as QueryAnswer);
+	const summary = [...(result?.summary ?? []), ...(person ? [personUnitText(person)] : [])];
 	return {
 		subject: kind,
 		method: kind,
-		result: answer && { caption, ...queryResult(answer as QueryAnswer) },
+		result: result && { caption, ...result, summary },
 	};
 }
 
 /** Presents the answer to a local or a federated query. */
 export function queryResult(answer: QueryAnswer): ResultView {
-	const { clampedTo, person } = answer;
+	const { clampedTo } = answer;
 	const { tables, summary = [] } = estimatesOf(answer);
 	const clamped = clampedTo ? [`Values outside ${clampedTo.join(" to ")} count as the nearest bound.`] : [];
 	return {
 		warnings: warningsIn(answer),
 		tables,
-		summary: [...summary, ...clamped, ...(person ? [personUnitText(person)] : [])],
+		summary: [...summary, ...clamped],
 	};
 }
 

@@ -3,12 +3,11 @@ import { afterEach, describe, expect, it } from "vitest";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { disclosureOf, traitsOf } from "../../../../src/catalog/techniques.ts";
 import { type Mechanism, setRecorder } from "../../../../src/privacy/mechanisms/recording.ts";
-import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
 import { releaseCaveats, withCaveats } from "../../../../src/techniques/queries/caveats.ts";
 import { planLocally } from "../../../../src/techniques/queries/local.ts";
 import { exactSums, queryLocalVector, VALUE_STEPS } from "../../../../src/techniques/queries/localVector.ts";
 import { layoutOf, planQuery } from "../../../../src/techniques/queries/plan.ts";
-import { queryResult } from "../../../../src/techniques/queries/presentation.ts";
+import { presentQuery } from "../../../../src/techniques/queries/presentation.ts";
 import type { QueryRecords } from "../../../../src/techniques/queries/records.ts";
 import { parseQueryRelease, releaseQueries } from "../../../../src/techniques/queries/release.ts";
 import { largestRowCount, rowCountCell } from "../../../../src/techniques/queries/rowCounts.ts";
@@ -62,9 +61,8 @@ function grouped(persons: readonly (readonly Row[])[]): QueryRecords {
 
 const rowsOf = (count: number, row: (i: number) => Partial<Row>): Row[] =>
 	Array.from({ length: count }, (_, i) => ({ age: 100, income: 0, group: "a", ...row(i) }));
-const inRows = (records: QueryRecords, spec: QuerySpec, words?: RandomWords) =>
-	Array.from(exactSums(records, spec, layoutOf(spec).length, words), (sum) => sum / VALUE_STEPS);
-const seeded = (name: string) => new RandomWords(seededWords(name));
+const inRows = (records: QueryRecords, spec: QuerySpec) =>
+	Array.from(exactSums(records, spec, layoutOf(spec).length), (sum) => sum / VALUE_STEPS);
 
 /** 60 persons with 1 to 4 rows each. */
 const ordinary = population(60).map((row, i) =>
@@ -106,7 +104,7 @@ describe("removing a person with 1,000 extreme rows", () => {
 			const [local, plan] = [planLocally(laplace), planQuery(gaussian, who)];
 			// The draws of the others are the same, because the removed person comes last.
 			const sums = (persons: Row[][]) => ({
-				sums: exactSums(grouped(persons), laplace, plan.length, seeded("draws")),
+				sums: exactSums(grouped(persons), laplace, plan.length, seededWords(1)),
 			});
 			const without = sums(ordinary);
 			const [before] = recorded(() => local.answer(without));
@@ -148,7 +146,7 @@ describe("removing a person with 1,000 extreme rows", () => {
 			releaseQueries(
 				grouped([...ordinary, EXTREME[2]!]),
 				parseQueryRelease({ epsilon: 20, privacy, queries }),
-				seeded("median"),
+				seededWords(2),
 			)[0]!;
 		const [perPerson, perRow] = [
 			released({ unit: "person", rowsPerPerson: 4, sitesPerPerson: 2 }),
@@ -209,7 +207,7 @@ describe("streamed records", () => {
 			(sum) => sum / VALUE_STEPS,
 		);
 
-	it("give the same sums as in memory if nothing is drawn", async () => {
+	it("give the same sums as in memory if nothing is drawn", { tags: "slow" }, async () => {
 		for (const [query] of CASES.filter(([, bounds]) => Object.keys(bounds).length === 0)) {
 			const spec = asked(
 				query,
@@ -248,10 +246,11 @@ describe("the noise", () => {
 			[undefined, Math.SQRT2 * l1],
 			[1e-6, 4.2247 * l2],
 		] as const) {
-			const answer = planLocally(asked(table, { ...bounds, delta })).answer(grouped([]), seeded("noise"));
+			const answer = planLocally(asked(table, { ...bounds, delta })).answer(grouped([]), seededWords(3));
 			if (answer.kind !== "histogram") throw new Error(answer.kind);
 			expect(answer.standardError / wanted).toBeCloseTo(1, 2);
-			expect(Math.hypot(...answer.counts) / Math.sqrt(2000) / wanted).toBeCloseTo(1, 1);
+			// The standard deviation of 2,000 Laplace samples has a relative standard error of 2.5%.
+			expect(Math.abs(Math.hypot(...answer.counts) / Math.sqrt(2000) / wanted - 1)).toBeLessThan(0.1);
 		}
 	});
 
@@ -280,7 +279,7 @@ describe("quantiles of the rows per person", () => {
 
 	it("are found by a query and by a release", () => {
 		const spec = asked({ kind: "rowsPerPerson", fractions: [0.1, 0.5, 0.95] }, { epsilon: 5 });
-		expect(planLocally(spec).answer(grouped(persons), seeded("rows"))).toMatchObject({
+		expect(planLocally(spec).answer(grouped(persons), seededWords(4))).toMatchObject({
 			quantiles: [
 				{ value: 1, interval: [1, 1] },
 				{ value: 5, interval: [5, 5] },
@@ -292,7 +291,7 @@ describe("quantiles of the rows per person", () => {
 			privacy: { unit: "person" },
 			queries: [{ kind: "rowsPerPerson" }],
 		});
-		const answers = releaseQueries(grouped(persons), release, seeded("rows"));
+		const answers = releaseQueries(grouped(persons), release, seededWords(4));
 		expect(answers[0]!.answer).toBe(5);
 		expect(releaseCaveats(answers, release, VISITS)).toEqual({
 			person: { rowsPerPerson: 1, sitesPerPerson: 1 },
@@ -331,7 +330,7 @@ describe("the keys for persons", () => {
 			rowsPerCell: 32,
 			sitesPerPerson: 2,
 		});
-		const { warnings, summary } = queryResult(answer);
+		const { warnings, summary } = presentQuery({ query: spec }, { answer } as never).result!;
 		expect(warnings?.[0]?.message).toContain(
 			"at most 1024 matching rows of each person, in at most 32 cells",
 		);
