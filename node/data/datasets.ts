@@ -59,7 +59,7 @@ interface NewDataset extends BudgetOverride, StatedFormats {
 	readonly table?: string | undefined;
 	readonly credentials?: string | undefined;
 	readonly sheet?: string | undefined;
-	/** A public upper bound on the number of records. */
+	/** A public upper bound on the number of records, or of persons if the schema names them. */
 	readonly capacity?: number | undefined;
 	/** The dataset is de-identified under HIPAA Safe Harbor. Jobs that need more than that report it. */
 	readonly safeHarbor?: boolean | undefined;
@@ -147,7 +147,7 @@ export class Datasets implements DataService {
 		return dataset;
 	}
 
-	/** Returns the public number of training records over all datasets. */
+	/** Returns the public number of training records, or persons where a schema names them, over all datasets. */
 	totalRecords(): number {
 		return [...this.#known.values()].reduce((sum, dataset) => sum + publicSizes(dataset).trainingRows, 0);
 	}
@@ -236,6 +236,7 @@ export class Datasets implements DataService {
 			settings: this.#streaming,
 			registered: this.#registered,
 			sketchKey: await this.#index.key(),
+			withSamePersons: (sketch) => this.#index.withSamePersons(sketch),
 		});
 	}
 
@@ -322,7 +323,7 @@ export class Datasets implements DataService {
 	}
 
 	#set(dataset: RegisteredDataset, description = dataset.description): RegisteredStream {
-		const { path, splitKey, trainingRows, heldOutRows } = dataset;
+		const { path, splitKey, trainingRows, heldOutRows, persons } = dataset;
 		const split = splitForPasses(dataset);
 		return {
 			// Legacy participation cycles hash the model inputs, which must not change for a resumed job.
@@ -334,6 +335,7 @@ export class Datasets implements DataService {
 			split,
 			trainingRows,
 			heldOutRows,
+			...(persons && { persons }),
 		};
 	}
 

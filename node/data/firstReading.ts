@@ -17,7 +17,7 @@ import {
 import { type Sketch, sketchOfDigests } from "./overlap/sketch.ts";
 import type { RegisteredDataset } from "./registered.ts";
 import type { StreamSettings } from "./sources/location.ts";
-import { newSplit, nextSplit, revised, splitName, twinOf } from "./splitChoice.ts";
+import { newSplit, nextSplit, revised, samePersonsAs, splitName, twinOf } from "./splitChoice.ts";
 import { splitWarnings } from "./splitWarnings.ts";
 import type { DataStreams } from "./streaming/streams.ts";
 import type { StreamedSet, Surveyed } from "./streaming/streamTasks.ts";
@@ -52,6 +52,8 @@ interface TableReading extends ReadingContext {
 	readonly location: StreamedSet["location"];
 	/** Stream the dataset regardless of its size. */
 	readonly stream: boolean;
+	/** Finds the datasets that share person ids with a sketch. */
+	readonly withSamePersons: (sketch: Sketch) => Promise<readonly { readonly dataset: string }[]>;
 }
 
 interface HeldReading extends ReadingContext {
@@ -65,13 +67,13 @@ interface HeldReading extends ReadingContext {
 }
 
 /**
- * Reads a file or table. An exact copy of another dataset inherits its split, so that no record is on both
- * sides.
+ * Reads a file or table. An exact copy of another dataset, or a table of the same persons, inherits its split, so that
+ * no record or person is on both sides.
  * @throws AlthingError `data.*`
  */
 export async function readTable(
 	unread: UnreadDataset,
-	{ registered, sketchKey, streams, settings, location, stream }: TableReading,
+	{ registered, sketchKey, streams, settings, location, stream, withSamePersons }: TableReading,
 ): Promise<ReadDataset & { readonly summary: DataSummary }> {
 	const { name, path, description, stated } = unread;
 	const survey = (splitKey: Uint8Array, split: SplitKind) =>
@@ -85,7 +87,9 @@ export async function readTable(
 	};
 	const before = registered().find((other) => other.name === name);
 	const first = await splitLike(before);
-	const { twin, earlier } = twinOf({ ...first, name, path }, registered());
+	const { twin, earlier: byRecords } = twinOf({ ...first, name, path }, registered());
+	const byPersons = samePersonsAs(name, await withSamePersons(first.sketch!), registered());
+	const earlier = byPersons ?? byRecords;
 	const { splitKey } = earlier ?? unread;
 	const isDone =
 		equalBytes(splitKey, (before ?? unread).splitKey) &&
@@ -104,6 +108,7 @@ export async function readTable(
 			...placed(surveyed, stream, settings),
 		},
 		earlier,
+		byPersons !== undefined,
 	);
 	const sketch = surveyed.sketch!;
 	return {
@@ -138,10 +143,12 @@ export async function readHeld(
 
 /**
  * Chooses between memory and streaming, by the decompressed size of a text file or the in-memory size of
- * other formats.
+ * other formats. Other members can learn that a dataset is streamed, and one person's rows could tip the size over the
+ * threshold, so a file of persons is streamed only if the operator asks.
+ * @throws AlthingError `data.needs_stream`, `data.cannot_stream`
  */
 function placed(
-	{ location, columns, summary }: Surveyed,
+	{ location, columns, summary, persons }: Surveyed,
 	stream: boolean,
 	{ thresholdMiB }: StreamingConfig,
 ): Pick<RegisteredDataset, "streamed" | "inMemory"> {
@@ -151,6 +158,12 @@ function placed(
 			: summary.rows * (columns.length + 1) * Float32Array.BYTES_PER_ELEMENT;
 	const isFile = "path" in location;
 	if (isFile && !stream && bytes < thresholdMiB * 2 ** 20) return { inMemory: location };
+	if (isFile && !stream && persons !== undefined)
+		throw new AlthingError(
+			"data.needs_stream",
+			`Data file ${location.path} is too large to hold in memory (data.streaming.thresholdMiB is ${thresholdMiB}). Add it with --stream, or raise the threshold. With a person column the node does not decide this itself, because other members can see the choice and it depends on the number of rows.`,
+			{ path: location.path },
+		);
 	if (location.kind === "idx")
 		throw new AlthingError(
 			"data.cannot_stream",

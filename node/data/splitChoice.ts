@@ -66,16 +66,34 @@ export function twinOf(
 }
 
 /**
+ * Finds the registration whose split by person a dataset continues. Under its key, every id keeps its side whatever
+ * happens to the rows. A table without the same ids may have the same persons under new pseudonyms.
+ * @param matches the datasets that share person ids with the new one
+ */
+export function samePersonsAs(
+	name: string,
+	matches: readonly { readonly dataset: string }[],
+	registered: readonly RegisteredDataset[],
+): RegisteredDataset | undefined {
+	const names = new Set(matches.map(({ dataset }) => dataset));
+	const found = registered.filter((other) => names.has(other.name) && splitKind(other) === "person");
+	return found.find((other) => other.name === name) ?? found[0];
+}
+
+/**
  * Sets the revision of a dataset that inherits a split key. The earlier revision is kept only if no record
  * changes sides.
  * @param earlier the registration whose key it inherits
+ * @param hasSamePersons whether `earlier` comes from {@link samePersonsAs}
  */
 export function revised(
 	dataset: RegisteredDataset,
 	earlier: RegisteredDataset | undefined,
+	hasSamePersons = false,
 ): RegisteredDataset {
 	if (earlier === undefined) return dataset;
-	const revision = hasSameParts(earlier, dataset) ? earlier.revision : toHex(randomBytes(8));
+	const revision =
+		hasSamePersons || hasSameParts(earlier, dataset) ? earlier.revision : toHex(randomBytes(8));
 	return revision === undefined ? dataset : { ...dataset, revision };
 }
 

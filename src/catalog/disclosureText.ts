@@ -4,7 +4,7 @@ import { EXACT_TEXT, type StatedDisclosure, type StatedItem } from "../audit/sta
 import type { Audience, DisclosedItem, Protection } from "../jobs/disclosure.ts";
 import type { Specification } from "../jobs/specification.ts";
 import { keysQueriedOf } from "./keysQueried.ts";
-import { disclosureOf } from "./techniques.ts";
+import { disclosureOf, traitsOf } from "./techniques.ts";
 
 /** The reader that a disclosure statement is worded for. */
 export interface Reader {
@@ -46,7 +46,7 @@ export function stateDisclosure(spec: Specification, reader: Reader): StatedDisc
 		summary: summaryOf(sorted),
 		status,
 		...(statusReason === undefined ? {} : { statusReason }),
-		items: sorted.map((item) => statedItem(item, reader)),
+		items: sorted.map((item) => statedItem(item, reader, sizeText(spec))),
 		...(keysQueried === 0 ? {} : { keysQueried, keysQueriedText: keysText(keysQueried) }),
 	};
 }
@@ -78,21 +78,33 @@ function summaryOf(items: readonly DisclosedItem[]): string {
 	return `${EXACT_TEXT}: ${first.what}${others}${epsilon === undefined ? "" : `; ${epsilon} for the rest`}`;
 }
 
-function statedItem({ id, what, to, protection, assumes }: DisclosedItem, reader: Reader): StatedItem {
+/** Says what a public size counts in this job. */
+function sizeText(spec: Specification): string {
+	const size = "public size: a declared capacity or a rounded count";
+	const { promise } = traitsOf(spec);
+	if (promise?.person === undefined && spec.data.description?.person === undefined) return size;
+	return `${size} of persons${promise?.person === undefined ? ", and a rounded count of rows" : ""}`;
+}
+
+function statedItem(
+	{ id, what, to, protection, assumes }: DisclosedItem,
+	reader: Reader,
+	size: string,
+): StatedItem {
 	const minimum = protection.kind === "exact" ? protection.minimumRecords : undefined;
 	return {
 		id,
 		what: minimum === undefined ? what : `${what} (withheld below ${minimum} records)`,
 		to: audienceText(to, reader),
 		protection: protection.kind,
-		protectionText: protectionText(protection),
+		protectionText: protectionText(protection, size),
 		assumes: [...assumes],
 	};
 }
 
-function protectionText(protection: Protection): string {
+function protectionText(protection: Protection, size: string): string {
 	if (protection.kind === "exact") return EXACT_TEXT;
-	if (protection.kind === "public_size") return "public size: a declared capacity or a rounded count";
+	if (protection.kind === "public_size") return size;
 	const { epsilon, delta, unit } = protection;
 	return `differential privacy: epsilon ${epsilon}, delta ${delta.toExponential()} ${UNITS[unit]}`;
 }

@@ -5,7 +5,7 @@ import type { ResolvedSpecification } from "../../../src/catalog/specification.t
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import { publicSizes } from "../../data/publicSize.ts";
+import { withPublicSizes } from "../../data/publicSize.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { outgrown } from "./declaredSize.ts";
 
@@ -25,11 +25,11 @@ export function requireCurrentFit(job: AcceptedJob, dataset: RegisteredDataset, 
 	// Release 0.1 accepted jobs based on the exact size, and rounding can push the size over their limit.
 	if (job.isOfOldRelease === true) return;
 	const { spec, submitter } = job;
-	const own = { ...dataset, ...publicSizes(dataset), submitted: submitter === self, peer: self };
+	const own = { ...withPublicSizes(dataset), submitted: submitter === self, peer: self };
 	const mismatch = unitMismatch(traitsOf(spec).promise, spec.data.set, dataset.description);
 	const unfit =
 		mismatch === undefined
-			? (techniqueOf(spec).unfit(spec, own) ?? outgrown(own, job.participation))
+			? (techniqueOf(spec).unfit(spec, own) ?? outgrown(spec, own, job.participation))
 			: { code: "policy.unit", reason: "its person column was added or removed" };
 	if (unfit === undefined) return;
 	throw new AlthingError(

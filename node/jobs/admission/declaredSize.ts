@@ -8,7 +8,13 @@ import type { OwnRecords, Unfit } from "../../../src/jobs/ownRecords.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 
-type PublicSizes = Pick<OwnRecords, "trainingRows" | "heldOutRows">;
+type PublicSizes = Pick<OwnRecords, "trainingRows" | "heldOutRows" | "publicRows">;
+
+/** A job without DP uses all rows of each person, so it needs room for rows. Its disclosure statement says so. */
+function sizeFor(spec: Specification, dataset: PublicSizes): number {
+	const { publicRows = 0 } = dataset;
+	return Math.max(publicSizeOf(dataset), traitsOf(spec).promise === undefined ? publicRows : 0);
+}
 
 /**
  * Whether participants declare a size. This follows the disclosure statement, so that no job can request a
@@ -30,7 +36,7 @@ export function declaredSize(
 ): number | undefined {
 	const { bringsRecords } = traitsOf(spec);
 	if (!declaresSize(spec) || dataset === undefined || bringsRecords?.(self) === false) return undefined;
-	return publicSizeOf(dataset);
+	return sizeFor(spec, dataset);
 }
 
 /** Returns the participation to plan for before the start, when only this organization's size is known. */
@@ -49,8 +55,12 @@ export function largestDeclared(spec: Specification, start: JobStart): Pick<Part
 }
 
 /** Returns a refusal if the dataset was replaced by a larger one after its size was declared. */
-export function outgrown(dataset: PublicSizes, who: Participation | undefined): Unfit | undefined {
-	if (who?.largestSize === undefined || publicSizeOf(dataset) <= who.largestSize) return undefined;
+export function outgrown(
+	spec: Specification,
+	dataset: PublicSizes,
+	who: Participation | undefined,
+): Unfit | undefined {
+	if (who?.largestSize === undefined || sizeFor(spec, dataset) <= who.largestSize) return undefined;
 	return {
 		code: "policy.many_records",
 		reason: `its public size is above the ${who.largestSize} records that the job was planned for`,

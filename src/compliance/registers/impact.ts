@@ -60,11 +60,11 @@ export function impactDrafts(
 }
 
 function description(
-	{ statement, recordsAtMost, columnCount, recipients }: ProcessingRecord,
+	{ statement, recordsAtMost, sizeUnit, columnCount, recipients }: ProcessingRecord,
 	jobs: readonly JobRecord[],
 ): ImpactItem[] {
 	const special = statedText(statement, "specialCategories") ?? "not stated";
-	const size = recordsAtMost === null ? "" : ` At most ${recordsAtMost} records.`;
+	const size = recordsAtMost === null ? "" : ` At most ${recordsAtMost} ${sizeUnit ?? "record"}s.`;
 	const techniques = [...new Set(jobs.map(({ technique, name }) => words(technique ?? name)))];
 	const read = jobs.reduce((most, { columnsRead }) => Math.max(most, columnsRead), 0);
 	const basis = statedText(statement, "legalBasis");

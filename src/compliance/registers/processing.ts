@@ -20,6 +20,8 @@ export interface ProcessingRecord {
 	readonly columnCount: number;
 	/** The public size, never the exact one. */
 	readonly recordsAtMost: number | null;
+	/** Present if `recordsAtMost` counts persons. */
+	readonly sizeUnit?: "person";
 	readonly statement: Statement;
 	readonly stated: { readonly by: string | null; readonly at: string } | null;
 	/** Other purposes, under which jobs of this record ran. */
@@ -109,6 +111,7 @@ export function processingRecords(
 			columns: added?.facts.columns ?? [],
 			columnCount: (added?.facts.columns.length ?? 0) + (added?.facts.furtherColumns ?? 0),
 			recordsAtMost: added?.facts.recordsAtMost ?? null,
+			...(added?.facts.unit && { sizeUnit: added.facts.unit }),
 			statement,
 			stated: stated === undefined ? null : { by: stated.actor ?? null, at: stated.time },
 			earlierPurposes: [...new Set(purposes)].flatMap((one) =>

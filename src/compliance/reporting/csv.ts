@@ -48,6 +48,9 @@ const TABLES: Readonly<Record<CsvTable, (report: Report) => Value[][]>> = {
 				"columnCount",
 				"columns",
 				"recordsAtMost",
+				...(registers.processing.some(({ sizeUnit }) => sizeUnit !== undefined)
+					? (["sizeUnit"] as const)
+					: []),
 				"registeredAt",
 				"removedAt",
 				"jobs",

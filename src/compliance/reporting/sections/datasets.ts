@@ -67,10 +67,10 @@ function statedFields({
 }
 
 function observedFields(record: ProcessingRecord): Field[] {
-	const { registeredAt, removedAt, recordsAtMost, columnCount, jobs, jobsWithoutPurpose } = record;
+	const { registeredAt, removedAt, recordsAtMost, sizeUnit, columnCount, jobs, jobsWithoutPurpose } = record;
 	const named = record.columns.slice(0, MAX_COLUMNS);
 	const held = [
-		recordsAtMost !== null && `at most ${recordsAtMost}`,
+		recordsAtMost !== null && (sizeUnit ? `of at most ${recordsAtMost} persons` : `at most ${recordsAtMost}`),
 		registeredAt && `registered on ${dayOf(registeredAt)}`,
 		removedAt && `removed on ${dayOf(removedAt)}`,
 	];

@@ -47,8 +47,10 @@ it("refuses a public size just above a stated cap, or above the size that was pl
 	};
 	expect(unfitAt(1000)).toBeUndefined();
 	expect(unfitAt(999)).toMatchObject({ code: "policy.many_records" });
-	expect(outgrown(sizes, { ...who, largestSize: 1000 })).toBeUndefined();
-	expect(outgrown(sizes, { ...who, largestSize: 999 })).toMatchObject({ code: "policy.many_records" });
+	expect(outgrown(countJob(), sizes, { ...who, largestSize: 1000 })).toBeUndefined();
+	expect(outgrown(countJob(), sizes, { ...who, largestSize: 999 })).toMatchObject({
+		code: "policy.many_records",
+	});
 });
 
 it("signs the declared size", () => {

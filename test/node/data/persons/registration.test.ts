@@ -1,0 +1,151 @@
+/** Datasets with a person column: real files, a real store and a real ledger. */
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import type { CallContext } from "../../../../node/api/call.ts";
+import { Budgets } from "../../../../node/budget/budgets.ts";
+import { dataUsed } from "../../../../node/data/auditEntries.ts";
+import { Datasets } from "../../../../node/data/datasets.ts";
+import { accountOf, splitIdOf } from "../../../../node/data/registered.ts";
+import { withRoundedCounts } from "../../../../node/rpc/exactValues.ts";
+import { openStore, type Store } from "../../../../node/store/index.ts";
+import { personCount } from "../../../../src/data/persons/drawRows.ts";
+
+const SCHEMA = {
+	name: "visits",
+	label: { kind: "class", column: "ill", classes: ["0", "1"] },
+	features: {
+		scale: "none",
+		columns: { who: { kind: "number", bounds: [0, 1e6] }, dose: { kind: "number", bounds: [0, 1e6] } },
+	},
+};
+const BY_PERSON = { ...SCHEMA, person: "patient_id" };
+
+let folder: string;
+let store: Store;
+let datasets: Datasets;
+const units = new Map<string, string | undefined>();
+
+beforeAll(async () => {
+	folder = await mkdtemp(join(tmpdir(), "althing-persons-"));
+	store = await openStore({ directory: join(folder, "store"), key: new Uint8Array(32) });
+	const { journal, audit } = store;
+	const budgets = new Budgets({
+		journal,
+		audit,
+		condensed: undefined,
+		records: [],
+		defaults: { epsilon: 10, delta: 1e-5 },
+	});
+	const settings = { batchMemoryMiB: 8, engineMemoryMiB: 256, engineThreads: 1, thresholdMiB: 0.1 };
+	const openAccount: Parameters<typeof Datasets.open>[1] = (name, records) => {
+		units.set(name, records.unit);
+		return budgets.openAccount(name, records);
+	};
+	datasets = await Datasets.open(store, openAccount, () => [], settings);
+});
+afterAll(async () => {
+	await datasets.streams.stop();
+	await store.close();
+	await rm(folder, { recursive: true });
+});
+
+const range = (first: number, length: number) => Array.from({ length }, (_, i) => first + i);
+let doses = 0;
+/** New rows for these persons. The feature `who` repeats the id, so that a test can find the person. */
+const visits = (ids: readonly number[]) =>
+	ids.map((id) => `${id},${id},${(doses++ * 7919) % 999_983},${id % 2}`);
+
+async function add(name: string, lines: readonly string[], more: object = {}) {
+	const path = join(folder, `${name}.csv`);
+	await writeFile(path, ["patient_id,who,dose,ill", ...lines].join("\n"));
+	return datasets.add({ name, path, description: BY_PERSON, ...more });
+}
+
+async function heldOutOf(name: string): Promise<Set<number>> {
+	const { heldOut } = await datasets.parts(name);
+	return new Set(heldOut.features.filter((_, i) => i % 2 === 0));
+}
+
+const identityOf = (name: string) => [accountOf(datasets.require(name)), splitIdOf(datasets.require(name))];
+
+it("shows others nothing of a person with 1,000 rows", { tags: "slow" }, async () => {
+	const lines = visits([...range(1, 300), ...range(1, 300)]);
+	const seenByOthers = async () => {
+		const caller = { tokenId: "t", tokenName: "t", role: "data_scientist" } as const;
+		const context: CallContext = { caller, signal: new AbortController().signal };
+		const { addedAt: _, ...shown } = withRoundedCounts(await datasets.show({ name: "large" }, context));
+		const { trainingRows, heldOutRows, stream } = datasets.offered("large")!;
+		const entry = dataUsed(datasets.require("large"), "job", {});
+		return { shown, trainingRows, heldOutRows, stream, entry, total: datasets.totalRecords() };
+	};
+	// The capacity takes the place of the rounded number of persons, which may change.
+	const added = await add("large", [...lines, ...visits(Array(1000).fill(999))], { capacity: 400 });
+	expect(added).toMatchObject({
+		rows: 1600,
+		persons: 301,
+		summary: { persons: { count: 301, medianRows: 2, maxRows: 1000 } },
+	});
+	expect(units.get("large")).toBe("person");
+	expect(datasets.offered("large")!.publicRows).toBe(1600);
+	const { train, heldOut } = await datasets.parts("large");
+	expect([personCount(train) + personCount(heldOut), personCount(await datasets.records("large"))]).toEqual([
+		301, 301,
+	]);
+	const [before, identity, tested] = [await seenByOthers(), identityOf("large"), await heldOutOf("large")];
+	expect(before).toMatchObject({
+		shown: { rows: 400, persons: 400 },
+		entry: { facts: { recordsAtMost: 400, unit: "person" } },
+	});
+
+	await datasets.remove({ name: "large" });
+	await add("large", lines, { capacity: 400 });
+	expect(await seenByOthers()).toEqual(before);
+	expect(identityOf("large")).toEqual(identity);
+	tested.delete(999);
+	expect(await heldOutOf("large")).toEqual(tested);
+});
+
+it("gives new rows of the same persons the same budget and split", { tags: "slow" }, async () => {
+	await add("january", visits(range(1000, 100)));
+	const february = await add("february", visits(range(1080, 100)));
+	expect(february.warnings?.join()).toContain("Its persons overlap those of dataset january");
+	expect(identityOf("february")).toEqual(identityOf("january"));
+	const inBoth = async (name: string) => [...(await heldOutOf(name))].filter((id) => id >= 1080 && id < 1100);
+	expect(await inBoth("february")).toEqual(await inBoth("january"));
+	await add("strangers", visits(range(1161, 100)));
+	expect(identityOf("strangers")[0]).toBe("strangers");
+	await add("unrelated", visits(range(1000, 50)), { budgetOf: "unrelated", reason: "Other persons" });
+	expect(identityOf("unrelated")[0]).toBe("unrelated");
+});
+
+it("starts a new split if a name's ids are all replaced", { tags: "slow" }, async () => {
+	await add("renamed", visits(range(2000, 50)));
+	const [account, split] = identityOf("renamed");
+	await datasets.remove({ name: "renamed" });
+	await add("renamed", visits(range(3000, 50)));
+	expect(identityOf("renamed")).toEqual([account, expect.not.stringMatching(`^${split}$`)]);
+});
+
+it("recognizes the same file with and without its person, and warns without", { tags: "slow" }, async () => {
+	const lines = visits([...range(4000, 60), ...range(4000, 60)]);
+	const byRow = await add("rows", lines, { description: { ...SCHEMA, ignore: ["patient_id"] } });
+	expect(byRow.warnings?.join()).toMatch(/"patient_id" looks like an identifier.*`person: patient_id`/);
+	const byPerson = await add("persons", lines);
+	expect(byPerson.warnings?.join()).not.toContain("looks like");
+	expect(identityOf("persons")[0]).toBe("rows");
+	expect(identityOf("persons")[1]).not.toBe(identityOf("rows")[1]);
+	expect([units.get("rows"), units.get("persons")]).toEqual([undefined, "person"]);
+});
+
+it("leaves streaming to the operator, and counts persons against the capacity", {
+	tags: "slow",
+}, async () => {
+	const lines = visits(range(0, 7000).map((row) => 5000 + (row % 50)));
+	await expect(add("streamed", lines)).rejects.toMatchObject({ code: "data.needs_stream" });
+	await expect(add("streamed", lines, { stream: true, capacity: 49 })).rejects.toThrow(/has 50 persons/);
+	expect(await add("streamed", lines, { stream: true })).toMatchObject({ streamed: true, persons: 50 });
+	const { trainingRows, heldOutRows } = datasets.offered("streamed")!;
+	expect([50, 60]).toContain(trainingRows + heldOutRows);
+});
