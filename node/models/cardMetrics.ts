@@ -72,6 +72,8 @@ function whoseMetrics(spec: ModelSpec, evaluatedRounds: number, rounds: number):
 
 function whoseRecords({ selection, training, privacy }: ModelSpec): string {
 	const isPart = selection !== undefined || ("schedule" in training && training.schedule === "buffered");
-	const isMean = "unit" in privacy && privacy.unit === "client";
-	return `the test sets${isPart ? " of a subset of the organizations" : ""}${isMean ? ", with each organization weighted equally" : ""}`;
+	const unit = "unit" in privacy ? privacy.unit : "record";
+	const weighted =
+		unit === "record" ? "" : `, with each ${unit === "client" ? "organization" : unit} weighted equally`;
+	return `the test sets${isPart ? " of a subset of the organizations" : ""}${weighted}`;
 }

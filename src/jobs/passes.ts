@@ -34,7 +34,7 @@ export type StreamedPart =
 
 /** The result of a pass for one training round. */
 export interface StreamedRound {
-	/** The size of the local training set. */
+	/** The size of the local training set, in persons if they are the unit of privacy. */
 	readonly trainingRows: number;
 	/** The batch of each DP-SGD step of the round. Empty if `gradient` or `trained` is present. */
 	readonly batches: readonly Rows[];

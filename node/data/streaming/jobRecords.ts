@@ -2,6 +2,8 @@
 
 import { type PassRequest, type PassResult, passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
+import { noPerson } from "../../../src/data/persons/drawRows.ts";
+import type { PersonCounts } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { SplitKind } from "../../../src/data/split/split.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
@@ -12,6 +14,8 @@ export interface StreamedRecords {
 	readonly split: SplitKind;
 	readonly trainingRows: number;
 	readonly heldOutRows: number;
+	/** Present if the schema names a person. */
+	readonly persons?: PersonCounts | undefined;
 	/** See {@link PassRequest.float32Codes}. */
 	readonly float32Codes?: boolean | undefined;
 }
@@ -25,10 +29,16 @@ export interface JobRecords {
 	readonly signal: AbortSignal;
 }
 
+/** @throws AlthingError `data.no_person` */
+export function personsOf({ persons }: StreamedRecords): PersonCounts {
+	if (persons === undefined) throw noPerson();
+	return persons;
+}
+
 /** @throws AlthingError `data.*` */
 export async function passOfJob(
 	{ open, records, signal }: JobRecords,
-	wanted: Pick<PassRequest, "partsBy" | "plan" | "every" | "signal">,
+	wanted: Pick<PassRequest, "partsBy" | "plan" | "every" | "onLot" | "onPerson" | "signal">,
 ): Promise<PassResult> {
 	const { description, splitKey, split, trainingRows, heldOutRows, float32Codes } = records;
 	const source = await open();

@@ -13,12 +13,13 @@ import { diverged, trainOverEpochs } from "../../../src/learning/localTraining.t
 import {
 	type BackendName,
 	createTrainer,
+	type EngineTrainer,
 	type Evaluation,
-	type Trainer,
 } from "../../../src/learning/trainer.ts";
 import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import { isFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { personBounds } from "../../../src/techniques/training/job/privacyChoice.ts";
 import { INITIAL_LOCAL_STATE, type LocalState } from "../../../src/techniques/training/local/localState.ts";
 import { epochsStart } from "../../../src/techniques/training/local/localSteps.ts";
 import {
@@ -30,7 +31,8 @@ import {
 import { evaluatesCurve } from "../../../src/techniques/training/plan/plan.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
-import { type JobRecords, passOfJob } from "./jobRecords.ts";
+import { type JobRecords, passOfJob, personsOf } from "./jobRecords.ts";
+import { PersonEvaluation } from "./personEvaluation.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 
 /** The block size for evaluation and full gradients. */
@@ -50,11 +52,15 @@ export class JobStream {
 	readonly #roundsAPass: number;
 	/** The size of the shuffle window, or 0 for jobs without local epochs. */
 	readonly #windowRows: number;
-	#trainer: Promise<Trainer> | undefined;
+	#trainer: Promise<EngineTrainer> | undefined;
 	readonly #planned: PlannedRounds | undefined;
 	#turn: Promise<unknown> = Promise.resolve();
 	/** The cached test set, if it fits. */
 	#heldOut: Rows | undefined;
+	/** Present if the unit of privacy is the person. */
+	readonly #byPerson: PersonEvaluation | undefined;
+	/** The number of training records, or of persons if they are the unit of privacy. */
+	readonly #trainingRows: number;
 
 	/** @throws AlthingError `data.cannot_stream`, `data.streaming_memory` */
 	constructor(options: JobStreamOptions) {
@@ -64,9 +70,11 @@ export class JobStream {
 		if (typeof work === "string")
 			throw new AlthingError("data.cannot_stream", `This job cannot stream: ${work}.`);
 		this.#work = work;
+		this.#byPerson = personBounds(spec.privacy) && new PersonEvaluation(options);
+		this.#trainingRows = this.#byPerson ? personsOf(records).training : records.trainingRows;
 		const here = {
 			features: inputCount(records.description),
-			trainingRows: records.trainingRows,
+			trainingRows: this.#trainingRows,
 			memoryMiB: batchMemoryMiB,
 		};
 		this.#roundsAPass = roundsAPass(work, { ...here, rounds: spec.training.rounds });
@@ -96,8 +104,8 @@ export class JobStream {
 	}
 
 	async #round(round: number, state: GlobalState, own: LocalState): Promise<StreamedRound> {
-		const { spec, plan, records } = this.#options;
-		const { trainingRows } = records;
+		const { spec, plan } = this.#options;
+		const trainingRows = this.#trainingRows;
 		const isFinal = isFinalEvaluation(spec.training, round);
 		const evaluating =
 			isFinal || evaluatesCurve(spec, plan, round) ? await this.#evaluating(state) : undefined;
@@ -128,6 +136,7 @@ export class JobStream {
 	async close(): Promise<void> {
 		await this.#turn;
 		await this.#planned?.close();
+		this.#byPerson?.close();
 		this.#heldOut?.features.fill(0);
 		this.#heldOut = undefined;
 		await (await this.#trainer?.catch(() => undefined))?.dispose();
@@ -213,7 +222,11 @@ export class JobStream {
 		result(): Promise<Evaluation>;
 	}> {
 		const trainer = await this.#training();
-		const evaluate = (block: Rows) => trainer.evaluate(parameters, block, this.#options.plan.lossBound);
+		const { lossBound } = this.#options.plan;
+		const byPerson = this.#byPerson;
+		if (byPerson !== undefined)
+			return { every: [], result: () => byPerson.evaluate(trainer, parameters, lossBound) };
+		const evaluate = (block: Rows) => trainer.evaluate(parameters, block, lossBound);
 		const heldOut = this.#heldOut;
 		if (heldOut !== undefined) return { every: [], result: () => evaluate(heldOut) };
 		const kept = this.#roomForHeldOut();
@@ -236,7 +249,7 @@ export class JobStream {
 		};
 	}
 
-	#training(): Promise<Trainer> {
+	#training(): Promise<EngineTrainer> {
 		const { plan, backend } = this.#options;
 		this.#trainer ??= createTrainer({ model: plan.model, backend, threads: 1 });
 		return this.#trainer;

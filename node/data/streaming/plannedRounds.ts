@@ -4,12 +4,17 @@
  * the first round waits. A batch is used once, for the round that it was drawn for. Batches of missed rounds
  * are discarded, and a repeated round is drawn again.
  */
+import { PersonBatches } from "../../../src/data/batches/personBatches.ts";
+import { everyPersonRow } from "../../../src/data/batches/personRows.ts";
 import type { PlannedBatches, Rows } from "../../../src/data/batches/plannedBatches.ts";
-import type { StepSampling } from "../../../src/data/batches/streamedPass.ts";
+import type { PassRequest, StepSampling } from "../../../src/data/batches/streamedPass.ts";
+import { inputCount } from "../../../src/data/features/featureEncoder.ts";
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
 
 export interface BatchSchedule {
 	readonly sampling: StepSampling;
+	/** If present, steps select persons, and take at most this many rows of each. */
+	readonly rowsPerPerson?: number | undefined;
 	readonly stepsPerRound: number;
 	readonly rounds: number;
 	readonly roundsAPass: number;
@@ -83,10 +88,19 @@ export class PlannedRounds {
 			first: firstRound * stepsPerRound,
 			steps: Math.max(1, endRound - firstRound) * stepsPerRound,
 		};
-		const batches = passOfJob(this.#records, { plan, signal }).then((result) => result.batches!);
+		const batches = this.#collect(plan, signal);
 		// The error surfaces when a round awaits these batches.
 		batches.catch(() => {});
 		return { firstRound, endRound, batches, stop };
+	}
+
+	async #collect(plan: NonNullable<PassRequest["plan"]>, signal: AbortSignal): Promise<PlannedBatches> {
+		const { rowsPerPerson } = this.#schedule;
+		if (rowsPerPerson === undefined) return (await passOfJob(this.#records, { plan, signal })).batches!;
+		const width = inputCount(this.#records.records.description);
+		const batches = new PersonBatches(plan, { width, rowsPerPerson });
+		await passOfJob(this.#records, { ...everyPersonRow("train", (block) => batches.add(block)), signal });
+		return batches.finish();
 	}
 }
 

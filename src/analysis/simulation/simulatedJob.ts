@@ -19,6 +19,8 @@ export function trainsTrees(spec: SimulatedJob): spec is ResolvedTreeJob {
 export function unsimulatedKey(job: Specification): string | undefined {
 	if (!techniqueOf(job).trains) return `technique ${job.technique}`;
 	const spec = job as SimulatedJob;
+	// Simulated records have no persons, and a result for rows would not hold for them.
+	if ("unit" in spec.privacy && spec.privacy.unit === "person") return "privacy.unit person";
 	if (spec.selection !== undefined) return "selection";
 	if (spec.aggregation.cohortSize !== undefined) return "aggregation.cohortSize";
 	if (trainsTrees(spec)) return undefined;
@@ -44,7 +46,7 @@ export function simulatedJob(job: Specification): SimulatedJob {
 export function unsimulated(key: string): AlthingError {
 	return new AlthingError(
 		"analysis.unsupported",
-		`A job with ${key} cannot be simulated. Simulations train one global model from scratch, with every participant in every round. Change that key, or run the job with \`althing testnet\`.`,
+		`A job with ${key} cannot be simulated. Simulations train one global model from scratch, on unrelated rows and with every participant in every round. Change that key, or run the job with \`althing testnet\`.`,
 		{ key },
 	);
 }

@@ -1,6 +1,6 @@
 /**
- * The batches of several upcoming steps, collected in one pass. Each record is stored once, however many
- * batches contain it. Batch membership and sizes are secret.
+ * The batches of several upcoming steps, collected in one pass. A record that is added once may be in any
+ * number of batches. Batch membership and sizes are secret.
  */
 
 /** Encoded records, with features in row-major order. */
@@ -8,6 +8,8 @@ export interface Rows {
 	readonly features: Float32Array;
 	readonly labels: Float32Array;
 	readonly rows: number;
+	/** Present in a batch of persons. See `Dataset.personStarts`. */
+	readonly personStarts?: Uint32Array;
 }
 
 const BLOCK_ROWS = 1024;
@@ -21,29 +23,41 @@ export class PlannedBatches {
 	#rows = 0;
 	/** The records of each step; undefined once the batch has been taken. */
 	readonly #members: (number[] | undefined)[];
+	/** In batches of persons, where each person's records start among those of a step. */
+	readonly #personStarts: number[][] | undefined;
 
 	/** Holds the batches of steps first .. first + steps - 1. */
-	constructor(first: number, steps: number, width: number) {
+	constructor(first: number, steps: number, width: number, { byPerson = false } = {}) {
 		this.first = first;
 		this.steps = steps;
 		this.#width = width;
 		this.#members = Array.from({ length: steps }, () => []);
+		this.#personStarts = byPerson ? Array.from({ length: steps }, () => [0]) : undefined;
 	}
 
 	/** Keeps a record. @returns its index, for {@link assign} */
 	add(features: Float32Array, label: number): number {
-		const place = this.#rows % BLOCK_ROWS;
-		const stride = this.#width + 1;
-		if (place === 0) this.#blocks.push(new Float32Array(BLOCK_ROWS * stride));
-		const block = this.#blocks.at(-1)!;
-		block.set(features.subarray(0, this.#width), place * stride);
-		block[place * stride + this.#width] = label;
+		if (this.#rows % BLOCK_ROWS === 0) this.#blocks.push(new Float32Array(BLOCK_ROWS * (this.#width + 1)));
+		this.replace(this.#rows, features, label);
 		return this.#rows++;
+	}
+
+	/** Overwrites a kept record. */
+	replace(record: number, features: Float32Array, label: number): void {
+		const block = this.#blocks[Math.floor(record / BLOCK_ROWS)]!;
+		const at = (record % BLOCK_ROWS) * (this.#width + 1);
+		block.set(features.subarray(0, this.#width), at);
+		block[at + this.#width] = label;
 	}
 
 	/** Puts a kept record into a step's batch. */
 	assign(step: number, record: number): void {
 		this.#members[step - this.first]!.push(record);
+	}
+
+	/** Marks the records that were assigned to a step since the last call as those of one person. */
+	endPerson(step: number): void {
+		this.#personStarts![step - this.first]!.push(this.#members[step - this.first]!.length);
 	}
 
 	/** Whether the step's batch is held here and has not been taken. */
@@ -70,7 +84,13 @@ export class PlannedBatches {
 			features.set(block.subarray(at, at + width), position * width);
 			labels[position] = block[at + width]!;
 		}
-		return { features, labels, rows: members.length };
+		const starts = this.#personStarts?.[step - this.first];
+		return {
+			features,
+			labels,
+			rows: members.length,
+			...(starts && { personStarts: Uint32Array.from(starts) }),
+		};
 	}
 
 	/** Zeroes all records and drops the remaining batches. */

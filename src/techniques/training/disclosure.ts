@@ -15,7 +15,7 @@ import {
 import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
-import { clipsExamples } from "./job/privacyChoice.ts";
+import { clipsExamples, personBounds } from "./job/privacyChoice.ts";
 import { appendsSums, usesAllRecords } from "./job/statisticsChoice.ts";
 import { validatesInputs, weighsAlike } from "./robustness/robustnessChoice.ts";
 
@@ -114,6 +114,7 @@ function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
 	const isWeighted =
 		!weighsAlike(spec) || (robustness?.mode === "norm_bound" && robustness.largestWeight !== undefined);
 	const ownCount = isExact ? OWN_COUNT : "";
+	const heldOut = personBounds(privacy) ? "persons, each with the mean over their rows" : "records";
 	const perModel = personalization?.method === "clustered" ? " that chose each model" : "";
 	const steps = training.algorithm === "fednova" ? " and of local steps" : "";
 	return [
@@ -123,7 +124,7 @@ function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
 			: [
 					aggregated(
 						"held_out_metrics",
-						`the loss, accuracy and number of held-out records, ${figures}${ownCount}`,
+						`the loss, accuracy and number of held-out ${heldOut}, ${figures}${ownCount}`,
 						privacy,
 					),
 				]),

@@ -8,7 +8,7 @@ import type { JobPlan } from "../../jobs/jobPlan.ts";
 import { schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { Participation } from "../../jobs/participation.ts";
-import { inWords, modelSetting } from "../../jobs/results/presentation.ts";
+import { inWords, type LabeledValue, modelSetting } from "../../jobs/results/presentation.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import type { JobTraits, PrivacyGuarantee } from "../../jobs/traits.ts";
@@ -59,6 +59,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 		method: inWords(spec.training.algorithm),
 		settings: [
 			modelSetting(spec.model.kind, `${parameterCount(modelOf(spec)).toLocaleString("en")} parameters`),
+			...personSettings(spec),
 		],
 	}),
 	plan: planTraining,
@@ -69,6 +70,15 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	unfit,
 	workerTasks: async (sites) => (await import("./workerTasks.ts")).trainingWorkerTasks(sites),
 };
+
+function personSettings({ privacy }: JobSpec): LabeledValue[] {
+	const { rowsPerPerson } = personBounds(privacy) ?? {};
+	if (rowsPerPerson === undefined) return [];
+	const rows = rowsPerPerson === 1 ? "one row" : `the mean of up to ${rowsPerPerson} rows`;
+	return [
+		{ label: "per person", value: `${rows}, drawn at random in each step; metrics weight persons equally` },
+	];
+}
 
 function traits(spec: ResolvedJobSpec): JobTraits {
 	const { training, selection, privacy, model } = spec;

@@ -3,8 +3,10 @@
  * data collected, instead of the records.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
+import { CHOSEN_PERSON_BYTES } from "../../../data/batches/personBatches.ts";
 import type { StepSampling } from "../../../data/batches/streamedPass.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { personBounds } from "../job/privacyChoice.ts";
 import { maxSampleSize } from "../plan/recordReach.ts";
 import { MAX_STEPS } from "../plan/updateLayout.ts";
 
@@ -16,7 +18,13 @@ const WINDOW_SHARE = 3 / 4;
 
 /** The work that a job's rounds need from a pass. */
 export type StreamedWork =
-	| { readonly kind: "batches"; readonly sampling: StepSampling; readonly stepsPerRound: number }
+	| {
+			readonly kind: "batches";
+			readonly sampling: StepSampling;
+			readonly stepsPerRound: number;
+			/** Present if steps select persons. */
+			readonly rowsPerPerson?: number | undefined;
+	  }
 	| { readonly kind: "gradient" }
 	/** Local epochs, with one pass over the records for each. */
 	| { readonly kind: "epochs" };
@@ -31,9 +39,11 @@ export function streamedWork(
 ): StreamedWork | string {
 	if (personalization !== undefined)
 		return "its personal models train repeatedly on all records, which must be in memory. Remove personalization";
+	const { rowsPerPerson } = personBounds(privacy) ?? {};
+	const batches = { kind: "batches", ...(rowsPerPerson !== undefined && { rowsPerPerson }) } as const;
 	if (privacy.mechanism === "site_gaussian")
 		return {
-			kind: "batches",
+			...batches,
 			sampling: { kind: "poisson", rate: privacy.samplingRate },
 			stepsPerRound: localSteps,
 		};
@@ -41,12 +51,12 @@ export function streamedWork(
 	if (privacy.mechanism === "none" || privacy.unit === "client") return { kind: "gradient" };
 	if (privacy.correlation === "none")
 		return {
-			kind: "batches",
+			...batches,
 			sampling: { kind: "poisson", rate: privacy.samplingRate ?? 1 },
 			stepsPerRound: 1,
 		};
 	return {
-		kind: "batches",
+		...batches,
 		sampling: { kind: "cycle", separation: privacy.minimumSeparation ?? 1 },
 		stepsPerRound: 1,
 	};
@@ -57,6 +67,7 @@ export function streamedWork(
  * batches fill three eighths of the memory, which leaves the same for the next pass and a quarter for the
  * test set. A sample exceeds the margin with probability below 1e-13. It then uses a little more memory,
  * because dropping a batch by its size would bias the sampling.
+ * @param facts `trainingRows` counts persons if the steps select persons
  * @throws AlthingError `data.streaming_memory` if one round does not fit
  */
 export function roundsAPass(
@@ -74,17 +85,20 @@ export function roundsAPass(
 	},
 ): number {
 	if (work.kind !== "batches") return 0;
-	const { sampling, stepsPerRound } = work;
+	const { sampling, stepsPerRound, rowsPerPerson } = work;
 	const rate = sampling.kind === "poisson" ? sampling.rate : 1 / sampling.separation;
 	// Each record in a batch stores float32 features, a float32 label and its index in the batch.
 	const recordBytes = 4 * (features + 1) + 8;
-	const bytesOf = (count: number) => maxSampleSize(count * stepsPerRound * rate * trainingRows) * recordBytes;
+	const exampleBytes =
+		rowsPerPerson === undefined ? recordBytes : rowsPerPerson * (recordBytes + 16) + CHOSEN_PERSON_BYTES;
+	const bytesOf = (count: number) =>
+		maxSampleSize(count * stepsPerRound * rate * trainingRows) * exampleBytes;
 	const room = memoryMiB * MiB * PLANNED_SHARE;
 	if (bytesOf(1) > room) {
 		const neededMiB = Math.ceil(bytesOf(1) / PLANNED_SHARE / MiB);
 		throw new AlthingError(
 			"data.streaming_memory",
-			`A round of this job samples more records than fit in data.streaming.batchMemoryMiB (${memoryMiB}). Raise it to ${neededMiB}, or use a lower samplingRate.`,
+			`A round of this job samples more records than fit in data.streaming.batchMemoryMiB (${memoryMiB}). Raise it to ${neededMiB}, or use a lower samplingRate${rowsPerPerson === undefined ? "" : " or rowsPerPerson"}.`,
 			{ memoryMiB, neededMiB },
 		);
 	}
