@@ -4,6 +4,7 @@
  */
 
 import type { FactsOf, NewEntry } from "../../src/audit/entry.ts";
+import { derivationFacts, sourceColumnsOf } from "../../src/data/derivation/derivationText.ts";
 import { idColumnsOf } from "../../src/data/features/keyColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { publicSizes } from "./publicSize.ts";
@@ -37,17 +38,28 @@ export function dataUsed(
 		type: "data.used",
 		...by,
 		dataset: dataset.name,
-		facts: { use, ...extentOf(dataset, description) },
+		facts: { use, ...extentOf(dataset, description), ...derivationEntry(description) },
 	};
 }
 
-function extentOf(dataset: RegisteredDataset, { key, person, label, features } = dataset.description) {
+/** The fact `derivation`, if the schema has one. */
+export function derivationEntry(
+	description: DatasetSchema | undefined,
+): Pick<FactsOf<"data.used">, "derivation"> {
+	const derivation = derivationFacts(description);
+	return derivation.length === 0 ? {} : { derivation };
+}
+
+function extentOf(dataset: RegisteredDataset, description = dataset.description) {
+	const { key, person, label, features } = description;
 	const { trainingRows, heldOutRows } = publicSizes(dataset);
 	// Names come only from the schema, because the first line of a headerless file is a record.
 	const named = [
 		...idColumnsOf({ key, person }),
-		...(label.kind === "none" ? [] : [label.column]),
-		...("columns" in features ? features.columns.map(({ name }) => name) : []),
+		...(sourceColumnsOf(description) ?? [
+			...(label.kind === "none" ? [] : [label.column]),
+			...("columns" in features ? features.columns.map(({ name }) => name) : []),
+		]),
 	];
 	const columns = named.slice(0, MAX_COLUMNS);
 	const furtherColumns = named.length - columns.length + ("count" in features ? features.count : 0);

@@ -19,9 +19,14 @@ const LIMITS = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 0 };
 /**
  * Loads a bundled dataset as unscaled codes. Use `prepare` to encode it.
  * @param folder path of the package's data folder
+ * @param effective a schema that is derived from the dataset's own
  * @throws AlthingError `data.unknown_dataset`, or a read error
  */
-export async function loadCatalogDataset(name: string, folder: string): Promise<Dataset> {
+export async function loadCatalogDataset(
+	name: string,
+	folder: string,
+	effective?: DatasetSchema,
+): Promise<Dataset> {
 	const found = catalog.get(name);
 	if (found === undefined) {
 		throw new AlthingError(
@@ -31,7 +36,7 @@ export async function loadCatalogDataset(name: string, folder: string): Promise<
 		);
 	}
 	const { files, description } = found;
-	return await loadRecords(join(folder, files[0]), description);
+	return await loadRecords(join(folder, files[0]), effective ?? description);
 }
 
 /**

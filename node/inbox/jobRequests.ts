@@ -8,9 +8,11 @@ import { EXACT_TEXT, exactStated, type StatedDisclosure } from "../../src/audit/
 import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import { derivationFacts, sourceColumnsOf } from "../../src/data/derivation/derivationText.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
+import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
 import { unitText } from "../../src/privacy/budget/unitText.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
@@ -96,6 +98,9 @@ function jobFacts(
 		Purpose: spec.description || "not stated",
 		Dataset: isLent ? spec.data.set : "none: this organization only computes",
 		Columns: isLent && own !== undefined ? columnsText(spec, own) : undefined,
+		...Object.fromEntries(
+			derivationFacts(spec.data.description).map(({ label, value }) => [capitalized(label), value]),
+		),
 		Technique: `${words(spec.technique)}, ${rounds} ${rounds === 1 ? "round" : "rounds"}`,
 		Computes: settingsText({ ...recorded.model, privacy: undefined, parameters: detail.parameters }),
 		Privacy:
@@ -121,7 +126,8 @@ export function columnsRead(
 	const { label, key } = description;
 	const traits = traitsOf(spec);
 	const all = [...(label.kind === "none" ? [] : [label.column]), ...columns];
-	const named = traits.columns?.();
+	const used = traits.columns?.();
+	const named = (spec.data.description && sourceColumnsOf(spec.data.description, used)) ?? used;
 	const asked = new Set((named ?? all).map(caseless));
 	const usesKey = traits.comparesKeys === true || traits.alignment !== undefined;
 	// A job that joins columns across organizations also names the other organizations' columns.
@@ -131,7 +137,8 @@ export function columnsRead(
 function columnsText(spec: ResolvedSpecification, own: OwnColumns): string {
 	if (own.columns?.length === 0 && traitsOf(spec).columns === undefined)
 		return "all columns that this organization's trainer reads";
-	const { label, key } = own.description;
+	const { key } = own.description;
+	const { label } = spec.data.description ?? own.description;
 	const marked = columnsRead(spec, own).map((column) => {
 		if (keyColumnsOf({ key }).includes(column)) return `${column} (key)`;
 		return label.kind !== "none" && column === label.column ? `${column} (label)` : column;

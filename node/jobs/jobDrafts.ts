@@ -31,7 +31,7 @@ export class JobDrafts {
 	}
 
 	async draft(job: JsonObject, charter: Charter): Promise<Draft> {
-		const { self, datasets } = this.#options;
+		const { self, datasets, evaluatedModels } = this.#options;
 		const notices: string[] = [];
 		const spec = checkAnyJob(
 			await this.#parts.protocols.named(await datasets.attachedJobs.named(job)),
@@ -39,7 +39,8 @@ export class JobDrafts {
 			(name) => datasets.get(name)?.description,
 		);
 		const own = datasets.get(spec.data.set);
-		const resolved = resolveSpecification(asProposed(spec), own?.description);
+		const proposed = await evaluatedModels.withDerivation(asProposed(spec));
+		const resolved = resolveSpecification(proposed, own?.description);
 		const who = this.#parts.decisions.expected(resolved, charter);
 		const plan = await this.#parts.work.plan(resolved, who, self.peer);
 		requireMessageRoom(plan, this.#options.limits.messageBytes);

@@ -2,8 +2,10 @@
 
 import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import { derivationFacts } from "../../src/data/derivation/derivationText.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { outputNames } from "../../src/learning/formats/describedRecords.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import type { Model } from "../../src/learning/model.ts";
@@ -28,6 +30,7 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 		rounds: { completed: record.round, planned: spec.training.rounds },
 		data: {
 			description: `${spec.description ?? `Dataset "${spec.data.set}"`}, with schema "${description.name}"; the records stayed ${isSingleOrganization ? "at the organization" : `with the ${facts.participants} participants`}.`,
+			...derivationLines(description),
 			features: featureLines(description, isTreeJob(spec)),
 			label: labelLine(description, isTreeJob(spec) ? tableOf(spec) : modelOf(spec)),
 		},
@@ -128,6 +131,14 @@ function trainerLimits(spec: ModelSpec): string[] {
 	return [
 		`Each organization computed gradients with its own process, running code ${model.code}. Epsilon holds only if that code clips each ${unitIn(spec)}'s gradient individually. Every node tests this on some of its records before its first private round, and does not take part if the test fails.`,
 	];
+}
+
+/** The card lists the label and the features by itself. */
+function derivationLines(description: DatasetSchema): Pick<ModelCardFacts["data"], "derivation"> {
+	const facts = derivationFacts(description).filter(({ label }) => label !== "label" && label !== "features");
+	return facts.length === 0
+		? {}
+		: { derivation: facts.map(({ label, value }) => `${capitalized(label)}: ${value}`) };
 }
 
 /** @param isBinned whether the model uses binned values instead of scaled ones */

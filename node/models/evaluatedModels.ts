@@ -1,9 +1,13 @@
 /** Resolves the models that an evaluation refers to. */
+
 import { AlthingError } from "../../crypto/error.ts";
+import { evaluationKeys, followsDerivation } from "../../src/data/derivation/narrowing.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { isSameShape } from "../../src/jobs/keys/describedRecords.ts";
+import type { Specification } from "../../src/jobs/specification.ts";
 import type { ModelName } from "../../src/jobs/traits.ts";
 import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
+import type { ResolvedEvaluationJob } from "../../src/techniques/evaluation/technique.ts";
 import { isReleased, type LoadedModel, type RecordedModels } from "./recordedModels.ts";
 import { factsOf } from "./records.ts";
 
@@ -17,6 +21,15 @@ export class EvaluatedModels {
 	/** Finds any model, for local use. See {@link RecordedModels.find}. */
 	find(name: string): Promise<LoadedModel> {
 		return this.#recorded.find(name);
+	}
+
+	/** Gives an evaluation job the cohort and columns of its model. Any other job is returned unchanged. */
+	async withDerivation(spec: Specification): Promise<Specification> {
+		const { data, model } = spec as Partial<ResolvedEvaluationJob>;
+		const loaded = model?.kind === "trained" ? await this.#recorded.ofJob(model.job) : undefined;
+		// Admission refuses any other model, without revealing whether it exists.
+		if (data === undefined || loaded === undefined || !isReleased(loaded)) return spec;
+		return { ...spec, data: { ...data, ...evaluationKeys(loaded.spec.data.description, data) } };
 	}
 
 	/**
@@ -49,10 +62,14 @@ export function modelName({ record }: LoadedModel): ModelName {
 
 /** @throws AlthingError `evaluation.other_records` */
 export function requireSameRecords({ record, spec }: LoadedModel, description: DatasetSchema): void {
-	if (isSameShape(spec.data.description, description)) return;
+	const trained = spec.data.description;
+	if (isSameShape(trained, description) && followsDerivation(description, trained)) return;
+	const what = isSameShape(trained, description)
+		? "a different cohort or derived columns"
+		: "different features or labels";
 	throw new AlthingError(
 		"evaluation.other_records",
-		`Model ${record.id} was trained on different features or labels than those of "${description.name}". Choose a dataset with the model's schema.`,
+		`Model ${record.id} was trained on ${what} than those of "${description.name}". Choose a dataset with the model's schema.`,
 		{ model: record.id },
 	);
 }

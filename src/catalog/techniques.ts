@@ -1,6 +1,7 @@
 /** Looks up the technique of a job in the catalog. */
 
 import { AlthingError } from "../../crypto/error.ts";
+import { derivationFacts } from "../data/derivation/derivationText.ts";
 import { assuming } from "../jobs/commonDisclosures.ts";
 import type { Disclosure } from "../jobs/disclosure.ts";
 import { listedAnswer } from "../jobs/results/listing.ts";
@@ -67,7 +68,9 @@ export function queryEpsilonOf(spec: Specification): number | undefined {
 export function presentJob(spec: Specification, outcome: JobOutcome): Presentation {
 	// Techniques see the answer as clients do, as JSON.
 	const answer: object | undefined = outcome.answer && JSON.parse(JSON.stringify(outcome.answer));
-	return (
-		techniqueOf(spec).present?.(spec, { ...outcome, answer }) ?? { result: answer && listedAnswer(answer) }
-	);
+	const presented = techniqueOf(spec).present?.(spec, { ...outcome, answer }) ?? {
+		result: answer && listedAnswer(answer),
+	};
+	const derivation = derivationFacts(spec.data.description);
+	return derivation.length === 0 ? presented : { ...presented, derivation };
 }

@@ -2,6 +2,7 @@
  * Selects the basis of a utility forecast. Data scientists can read forecasts, so every input is public or
  * already released.
  */
+
 import { stat } from "node:fs/promises";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { SizedJob } from "../../../src/analysis/forecast/releasedResult.ts";
@@ -11,6 +12,8 @@ import {
 	unsimulatedKey,
 } from "../../../src/analysis/simulation/simulatedJob.ts";
 import { catalog } from "../../../src/data/catalog.ts";
+import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
+import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { isSameShape } from "../../../src/jobs/keys/describedRecords.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Caller } from "../../api/call.ts";
@@ -32,7 +35,8 @@ export async function basisOf(
 	const hasClasses = description.label.kind === "class";
 	if (standIn !== undefined) return { kind: "public_records", path: standIn };
 	if (ceiling !== undefined && hasClasses) return { kind: "ceiling", accuracy: ceiling };
-	const [shipped] = [...catalog].find(([, entry]) => isSameShape(entry.description, description)) ?? [];
+	const registered = registeredSchemaOf(description);
+	const [shipped] = [...catalog].find(([, entry]) => isSameShape(entry.description, registered)) ?? [];
 	if (shipped !== undefined) return { kind: "public_records", shipped };
 	if (!hasClasses) return "forecasting a regression requires a file of public records (--stand-in)";
 	return (
@@ -49,7 +53,8 @@ async function earlierJob(job: SizedJob, jobs: ReleasingJobs): Promise<Basis | u
 		other.data.set === data.set &&
 		unsimulatedKey(other) === undefined &&
 		(other as SimulatedJob).model.kind === model.kind &&
-		isSameShape(other.data.description!, data.description);
+		isSameShape(other.data.description!, data.description) &&
+		isSameValue(other.data.description!.derivation, data.description.derivation);
 	const { participants } = job.who;
 	for (const earlier of await completedJobs(jobs, isAlike)) {
 		if (!earlier.history.some(({ survivors }) => survivors.length === participants)) continue;

@@ -56,9 +56,10 @@ async function forecastOn({ job, basis }: ForecastTask, hasTime: () => boolean):
 			hasTime,
 		);
 	}
+	const { description } = job.spec.data;
 	const records =
 		"path" in basis
-			? await loadRecords(basis.path, job.spec.data.description)
-			: await loadCatalogDataset(basis.shipped, SHIPPED_FOLDER);
+			? await loadRecords(basis.path, description)
+			: await loadCatalogDataset(basis.shipped, SHIPPED_FOLDER, description.derivation && description);
 	return forecastOnPublic(job, records, hasTime);
 }

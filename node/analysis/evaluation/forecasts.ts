@@ -82,6 +82,10 @@ export class Forecasts implements ForecastService {
 		const key = unsimulatedKey(training.spec);
 		if (key !== undefined) return { noForecast: `a job with ${key} is not simulated` };
 		if (request.standIn !== undefined) await requireStandIn(request.standIn, caller, datasets);
+		if (training.spec.data.description?.derivation?.where !== undefined && request.records === undefined)
+			return {
+				noForecast: "the size of the cohort is not public: state the size that you expect with --records",
+			};
 		const job = this.#sized({ ...training, spec: simulatedJob(training.spec) }, request.records);
 		if (job === undefined) return { noForecast: "the number of records is not known: set it with --records" };
 		const basis = await basisOf(job, request, jobs);

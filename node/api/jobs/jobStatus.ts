@@ -60,6 +60,8 @@ export const jobCheck = z.object({
 			/** The job's privacy guarantee. Absent without differential privacy. */
 			promise: z.object({ epsilon: z.number(), delta: z.number(), ...unitFields }).optional(),
 			disclosure: jobDetail.shape.disclosure,
+			/** The cohort, derived columns, label and features, if the job chooses any. */
+			derivation: z.array(z.object({ label: z.string(), value: z.string() })).optional(),
 			/** The local dataset's budget before the job and after all of its rounds. */
 			budget: jobDetail.shape.here.unwrap().shape.budget,
 		})

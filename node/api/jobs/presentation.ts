@@ -22,6 +22,7 @@ export const presentation = z
 		subject: z.string().optional(),
 		method: z.string().optional(),
 		settings: list(labeledValue).optional(),
+		derivation: list(z.object({ label: z.string(), value: z.string() })).optional(),
 		result: z
 			.object({
 				caption: z.string().optional(),

@@ -25,6 +25,7 @@ import { parseAnyJob, resolveSpecification } from "../../../src/catalog/specific
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
+import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
@@ -111,9 +112,11 @@ async function readJobs(
 		if ((written.data.description ?? own ?? catalog.get(written.data.set)) === undefined)
 			throw misuse(`${path} has no schema for its records. Pass one with --schema FILE.`);
 		const job = simulatedJob(resolveSpecification(written, own));
-		if (!isDeepStrictEqual(job.data.description, own ?? (files[0]?.job ?? job).data.description))
+		const { description } = job.data;
+		const isOwn = own === undefined || isDeepStrictEqual(registeredSchemaOf(description), own);
+		if (!isOwn || !isDeepStrictEqual(description, (files[0]?.job ?? job).data.description))
 			throw misuse(
-				`${path} has a different schema than ${descriptionPath ?? paths[0]}. All jobs must use the same schema.`,
+				`${path} has a different schema than ${isOwn ? paths[0] : descriptionPath}. All jobs must use the same schema, cohort and columns.`,
 			);
 		if (files.some((other) => other.job.name === job.name))
 			throw misuse(

@@ -1,4 +1,5 @@
 /** Formats the result of `althing job check` for a terminal. */
+import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { Output } from "../common/output.ts";
 import { fields } from "../common/text.ts";
@@ -11,8 +12,9 @@ export function jobCheckText({ problems, cost }: JobCheck, out: Output): string 
 			? "This organization can submit the job. Other members decide for themselves. Nothing was proposed or spent."
 			: fields(problems.map((problem) => ["Problem", problemText(problem)]));
 	if (cost === undefined) return verdict;
-	const { disclosure, participants, rounds, budget } = cost;
+	const { disclosure, participants, rounds, budget, derivation = [] } = cost;
 	const costs = fields([
+		...derivation.map(({ label, value }) => [capitalized(label), value] as const),
 		["Participants", participants],
 		["Rounds", rounds],
 		...(budget === undefined ? [] : [["Cost here", costText(budget)] as const]),

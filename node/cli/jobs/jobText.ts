@@ -75,10 +75,11 @@ export function jobText(job: JobDetail & JobStatus, out: Output): string {
  * Renders the facts that an approver needs: the submitter, the dataset, the privacy guarantee and the cost.
  */
 function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
-	const { promise, here, dataset, presentation: { method, settings = [] } = {} } = job;
+	const { promise, here, dataset, presentation: { method, settings = [], derivation = [] } = {} } = job;
 	const entries: [string, Cell][] = [
 		["proposed by", `${names.get(job.proposer) ?? job.proposer}, ${timeText(job.createdAt)}`],
 		["dataset", dataset],
+		...fieldsOf(derivation),
 		["technique", [inWords(job.technique), method].filter(Boolean).join(", ")],
 		...fieldsOf(settings),
 	];

@@ -11,7 +11,7 @@ import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { protectionsOf } from "../../../src/jobs/traits.ts";
 import type { Caller } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import { dataUsed } from "../../data/auditEntries.ts";
+import { dataUsed, derivationEntry } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { FinishedRound, Recovered, RunEvent } from "../runs/run.ts";
@@ -63,6 +63,7 @@ export class JobEntries {
 				protocol: run,
 				...protectionsOf(traits),
 				comparesKeys,
+				...derivationEntry(spec.data.description),
 				disclosure: jobDisclosure(job, this.#options.self.peer),
 			},
 		});

@@ -6,6 +6,7 @@ import type { Charter } from "../../../protocols/federation/index.ts";
 import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { derivationFacts } from "../../../src/data/derivation/derivationText.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
@@ -75,6 +76,7 @@ export async function judgeDraft(
 	const job = { jobId: "draft", spec, charter, proposal: { submitter }, hasOldNoise: false };
 	const verdict = await decisions.judge(job, plan);
 	const { promise, rounds, model } = traitsOf(spec);
+	const derivation = derivationFacts(spec.data.description);
 	return {
 		problems: verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [],
 		...(notices.length === 0 ? {} : { notices }),
@@ -85,6 +87,7 @@ export async function judgeDraft(
 			messageBytes: plan.messageBytes,
 			promise: promise && { ...promise, ...unitOf(promise) },
 			disclosure: jobDisclosure(job, submitter),
+			...(derivation.length === 0 ? {} : { derivation }),
 			budget: decisions.costOf(spec, plan),
 		},
 	};

@@ -1,6 +1,6 @@
 /** Entries about datasets, which are named in the `dataset` field. */
 import { z } from "zod";
-import { count, label } from "./facts.ts";
+import { count, derivation, label } from "./facts.ts";
 
 /** The public size: the declared capacity, or the record count rounded up. */
 const recordsAtMost = count;
@@ -42,6 +42,7 @@ export const dataEntries = {
 			furtherColumns,
 			recordsAtMost,
 			unit,
+			derivation,
 		})
 		.describe("Records are about to be read. For a job, this is logged each time it starts or resumes."),
 	"data.removed": z.object({}).describe("A dataset was removed. Its budget is kept."),

@@ -5,7 +5,7 @@
 import { z } from "zod";
 import { SAFEGUARDS } from "../safeguards.ts";
 import { statedDisclosureSchema } from "../statedDisclosureSchema.ts";
-import { count, digest, label } from "./facts.ts";
+import { count, derivation, digest, label } from "./facts.ts";
 
 const organization = z.object({ peer: label, organization: label });
 /** If a person made the decision, the entry's actor is that person's token. */
@@ -41,6 +41,7 @@ export const jobEntries = {
 			safeguards: z.array(z.enum(SAFEGUARDS)).optional(),
 			/** Whether the job matches records with those of other organizations by key. */
 			comparesKeys: z.boolean().optional(),
+			derivation,
 			/** The statement that the approver saw. Absent in entries of earlier releases. */
 			disclosure: statedDisclosureSchema.optional(),
 		})

@@ -46,6 +46,8 @@ export interface Presentation {
 	readonly method?: string | undefined;
 	/** The settings that an approver should see first. */
 	readonly settings?: readonly LabeledValue[] | undefined;
+	/** The cohort, derived columns, label and features, if the job chooses any. The catalog fills it in. */
+	readonly derivation?: readonly { readonly label: string; readonly value: string }[] | undefined;
 	/** Present once this organization has an answer. */
 	readonly result?: ResultView | undefined;
 }

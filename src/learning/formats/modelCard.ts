@@ -26,6 +26,8 @@ export interface ModelCardFacts {
 	readonly rounds: { readonly completed: number; readonly planned: number };
 	readonly data: {
 		readonly description: string;
+		/** The cohort and the derived columns, if the job chose any. */
+		readonly derivation?: readonly string[];
 		readonly features: readonly string[];
 		readonly label: string;
 		readonly licence?: string;
@@ -145,6 +147,7 @@ export function cardMarkdown(
 		"",
 		escapeMarkdown(card.data.description),
 		"",
+		...(card.data.derivation ?? []).map((line) => `- ${escapeMarkdown(line)}`),
 		"- Features:",
 		...card.data.features.map((feature) => `  - ${escapeMarkdown(feature)}`),
 		`- Label: ${escapeMarkdown(card.data.label)}`,

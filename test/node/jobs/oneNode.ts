@@ -108,7 +108,7 @@ export class OneNode {
 				ledger: { affords: () => true, account: () => undefined, chargesOf: () => [], history: () => [] },
 			} as never,
 			siteStates: { settle: async () => {} } as never,
-			evaluatedModels: {} as never,
+			evaluatedModels: { withDerivation: async (spec: unknown) => spec } as never,
 			startingModels: {} as never,
 			policy: {
 				maximumEpsilon: 100,

@@ -23,7 +23,7 @@ import { Answer, Charts, NoiseNotice, namesIn, RoundTable } from "./History.tsx"
 import { isUnderWay, JobState, techniqueName } from "./JobState.tsx";
 import { Now } from "./Now.tsx";
 import { caveat, evaluatedRounds, headline, type Job, measuresIn } from "./rounds.ts";
-import { settingsOf } from "./settings.ts";
+import { labeledFacts, settingsOf } from "./settings.ts";
 import { useJobs } from "./useJobs.ts";
 
 type Props = { readonly job: Job };
@@ -108,6 +108,7 @@ function About({ job }: Props) {
 				<Facts
 					facts={{
 						Purpose: settings.get("description"),
+						...labeledFacts(job.presentation?.derivation),
 						Computes: kind && formatWords(kind),
 						Parameters: parameters && formatCount(parameters),
 						Privacy: privacyText(job),

@@ -1,4 +1,6 @@
 /** Flattens a job's specification into a list of settings. */
+import { capitalized, type Presentation } from "../../../src/jobs/results/presentation.ts";
+
 type Spec = Readonly<Record<string, unknown>>;
 
 function isObject(value: unknown): value is Spec {
@@ -19,6 +21,11 @@ export function settingsOf(spec: Spec): Map<string, string> {
 	return new Map(
 		shown.map(([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)]),
 	);
+}
+
+/** Returns a job's cohort and columns in the form that `Facts` takes. */
+export function labeledFacts(derivation: Presentation["derivation"] = []): Record<string, string> {
+	return Object.fromEntries(derivation.map(({ label, value }) => [capitalized(label), value]));
 }
 
 /** Returns the keys on which the jobs differ, with one value per job. */

@@ -1,4 +1,5 @@
 /** The node's verdict on a job file, the job's cost and the submit button. */
+
 import { Confirm, Facts, Failure, Meter, Notice, Section, Sentence, Status } from "../../components/index.ts";
 import { counted, formatBytes, formatCount, formatNumber } from "../../format.ts";
 import { href, navigate } from "../../route.ts";
@@ -6,6 +7,7 @@ import { call } from "../../rpc/call.ts";
 import type { RpcError } from "../../rpc/error.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { DisclosedItems, privacyText } from "../jobs/Disclosure.tsx";
+import { labeledFacts } from "../jobs/settings.ts";
 
 type Check = ResultOf<"job.check">;
 
@@ -68,6 +70,7 @@ function Cost({ cost }: { readonly cost: NonNullable<Check["cost"]> }) {
 	return (
 		<Facts
 			facts={{
+				...labeledFacts(cost.derivation),
 				Privacy: privacyText(cost),
 				"Local budget": budget && (
 					<Meter
