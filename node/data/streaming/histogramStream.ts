@@ -11,7 +11,7 @@ import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.
 import { Examples } from "../../../src/techniques/trees/rounds/examples.ts";
 import { RoundSums } from "../../../src/techniques/trees/rounds/roundSums.ts";
 import { decodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
-import { type JobRecords, passOfJob } from "./jobRecords.ts";
+import { type JobRecords, passOfJob, personsOf } from "./jobRecords.ts";
 import { personsOfJob } from "./personPass.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 
@@ -76,12 +76,17 @@ export class HistogramStream {
 
 function plannedRounds(job: JobRecords, { spec, encoder, person }: Table): PlannedRounds | undefined {
 	const rate = spec.privacy.samplingRate;
-	if (rate === 1 || person !== undefined) return undefined;
+	if (rate === 1) return undefined;
 	const { rounds } = spec.training;
-	const work = { kind: "batches", sampling: { kind: "poisson", rate }, stepsPerRound: 1 } as const;
+	const work = {
+		kind: "batches",
+		sampling: { kind: "poisson", rate },
+		stepsPerRound: 1,
+		rowsPerPerson: person?.rowsPerPerson,
+	} as const;
 	const here = {
 		features: encoder.width,
-		trainingRows: job.records.trainingRows,
+		trainingRows: person ? personsOf(job.records).training : job.records.trainingRows,
 		memoryMiB: job.batchMemoryMiB,
 	};
 	try {

@@ -15,12 +15,14 @@ export function treesDisclosure({ privacy, aggregation, selection }: ResolvedTre
 	const summed = summedOver(aggregation);
 	const isExact = privacy.mechanism === "none";
 	const singles = isExact ? "; a bin with one record reveals its values and label" : "";
+	const heldOut =
+		!isExact && privacy.unit === "person" ? "persons, each with the mean over their rows" : "records";
 	return statementOf(
 		[
 			aggregated("aggregate", `the global model and each round's histograms, ${summed}${singles}`, privacy),
 			aggregated(
 				"held_out_metrics",
-				`the loss, accuracy and number of held-out records, ${summed}${isExact ? OWN_COUNT : ""}`,
+				`the loss, accuracy and number of held-out ${heldOut}, ${summed}${isExact ? OWN_COUNT : ""}`,
 				privacy,
 			),
 			...lossReports(privacy, selection),

@@ -34,6 +34,7 @@ const splitKey = new Uint8Array(32);
 let folder: string;
 let found: Surveyed;
 let held: SplitDataset;
+let passes: number;
 
 function jobOf(privacy: object, kind = "boosted_trees"): ResolvedTreeJob {
 	return treeJob(
@@ -69,7 +70,11 @@ function streamOf(spec: ResolvedTreeJob, batchMemoryMiB: number, heldOutRows = f
 		heldOutRows,
 		float32Codes: true,
 	} as const;
-	const open = () => openLocation(found.location, description, SETTINGS, { raw: false });
+	passes = 0;
+	const open = () => {
+		passes++;
+		return openLocation(found.location, description, SETTINGS, { raw: false });
+	};
 	return new HistogramStream({ open, signal: new AbortController().signal, batchMemoryMiB, records }, spec);
 }
 
@@ -90,16 +95,26 @@ describe("a tree job for persons on a streamed dataset", () => {
 	);
 
 	// The share sampled has a standard deviation of 0.013.
-	it.each([1, 0.5])("counts each person once, at a sampling rate of %d", async (samplingRate) => {
-		const spec = jobOf({ rowsPerPerson: 2, samplingRate });
-		const stream = streamOf(spec, 8);
-		const persons = sumOf(await stream.sums(0, initial(spec))) / Math.SQRT2;
-		await stream.close();
-		expect(persons).toBeCloseTo(Math.round(persons), 6);
-		expect(Math.abs(persons / personCount(held.train) - samplingRate)).toBeLessThan(
-			samplingRate < 1 ? 0.1 : 1e-9,
-		);
-	});
+	it.each([
+		[1, 8, 2],
+		[0.5, 8, 1],
+		[0.5, 0.5, 2],
+	])(
+		"counts each person once, at a sampling rate of %d with %d MiB, in %i passes",
+		async (samplingRate, memoryMiB, expected) => {
+			const spec = jobOf({ rowsPerPerson: 2, samplingRate });
+			const stream = streamOf(spec, memoryMiB);
+			for (const round of [0, 1]) {
+				const persons = sumOf(await stream.sums(round, initial(spec))) / Math.SQRT2;
+				expect(persons).toBeCloseTo(Math.round(persons), 6);
+				expect(Math.abs(persons / personCount(held.train) - samplingRate)).toBeLessThan(
+					samplingRate < 1 ? 0.1 : 1e-9,
+				);
+			}
+			await stream.close();
+			expect(passes).toBe(expected);
+		},
+	);
 
 	it("fails if the file has other rows than were registered", async () => {
 		const spec = jobOf({});

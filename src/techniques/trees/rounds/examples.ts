@@ -2,7 +2,9 @@
  * Scores a participant's records with the current model, giving residuals for a step and losses for an
  * evaluation.
  */
+
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
+import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import { exampleLoss, exampleScore } from "../../../learning/loss.ts";
 import type { Task } from "../../../learning/model.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
@@ -12,12 +14,12 @@ import type { Table } from "../job/table.ts";
 import { addScores, applyLink } from "../model/treeModel.ts";
 import { type Example, gridFor, NEWTON_FACTOR, onGrid, type Step, sumOfSquares } from "../state/step.ts";
 import { decodeTree, type TreeState } from "../state/treeState.ts";
-import { forEachUnit, type UnitRows } from "./units.ts";
+import { forEachUnit } from "./units.ts";
 
 /** Caches the bins and scores of a participant's records between rounds. */
 export class Examples {
 	readonly #table: Table;
-	readonly #records: UnitRows;
+	readonly #records: Rows;
 	#edges: string | undefined;
 	#bins: Uint16Array = new Uint16Array();
 	readonly #scores: Float64Array;
@@ -26,7 +28,7 @@ export class Examples {
 	/** The last included tree. It is not certified yet, so the job may replace it. */
 	#newest: Uint8Array = new Uint8Array();
 
-	constructor(table: Table, records: UnitRows) {
+	constructor(table: Table, records: Rows) {
 		this.#table = table;
 		this.#records = records;
 		this.#scores = new Float64Array(records.rows * table.outputs);

@@ -1,9 +1,9 @@
 /** A participant whose records are in memory. */
+import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import type { Table } from "../job/table.ts";
 import type { TreeState } from "../state/treeState.ts";
 import { Examples } from "./examples.ts";
 import { RoundSums } from "./roundSums.ts";
-import type { UnitRows } from "./units.ts";
 
 export class TreeParticipant {
 	/** The memory kept between rounds, excluding the records. */
@@ -12,7 +12,7 @@ export class TreeParticipant {
 	readonly #train: Examples;
 	readonly #heldOut: Examples;
 
-	constructor(table: Table, { train, heldOut }: { readonly train: UnitRows; readonly heldOut: UnitRows }) {
+	constructor(table: Table, { train, heldOut }: { readonly train: Rows; readonly heldOut: Rows }) {
 		this.bytes = Examples.bytesFor(table, train.rows + heldOut.rows);
 		this.#table = table;
 		this.#train = new Examples(table, train);

@@ -2,11 +2,8 @@
 import { sampleExamples } from "../../../data/batches/exampleBatches.ts";
 import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import { sampleRecords } from "../../../data/batches/poissonSampling.ts";
-import type { Dataset } from "../../../data/dataset.ts";
 import { drawRows, noPerson, personCount } from "../../../data/persons/drawRows.ts";
 import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
-
-export type UnitRows = Rows & Pick<Dataset, "personStarts">;
 
 /**
  * Visits a fresh Poisson sample of the units.
@@ -15,7 +12,7 @@ export type UnitRows = Rows & Pick<Dataset, "personStarts">;
  * @throws AlthingError `data.no_person` if the job protects persons and the records are not grouped by person
  */
 export function forEachUnit(
-	records: UnitRows,
+	records: Rows,
 	person: PersonBounds | undefined,
 	samplingRate: number,
 	visit: (rows: Int32Array) => void,
