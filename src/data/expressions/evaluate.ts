@@ -1,5 +1,6 @@
 /**
- * Evaluates an expression column-wise. Every step runs for every row, and no loop's length depends on a value.
+ * Evaluates an expression column-wise. Every step runs for every row, and no loop here depends on a value.
+ * The processor's arithmetic and the math library are not constant-time, but each call is bounded.
  * A row's result depends on that row alone.
  */
 import { AlthingError } from "../../../crypto/error.ts";
@@ -10,30 +11,6 @@ const BLOCK_ROWS = 512;
 
 /** `%` loops over the bits of the quotient, so larger quotients give null. */
 const QUOTIENT_LIMIT = 2 ** 53;
-
-/** Operands are finite or NaN, so their difference is NaN only if one of them is null. */
-const OPERATORS: Readonly<Record<Operator, (a: number, b: number, c: number) => number>> = {
-	add: (a, b) => a + b,
-	subtract: (a, b) => a - b,
-	multiply: (a, b) => a * b,
-	divide: (a, b) => a / b,
-	remainder: (a, b) => (Math.abs(a / b) < QUOTIENT_LIMIT ? a : Number.NaN) % b,
-	// NaN ** 0 is 1.
-	power: (a, b) => a ** b + 0 * a,
-	abs: Math.abs,
-	floor: Math.floor,
-	sqrt: Math.sqrt,
-	exp: Math.exp,
-	ln: Math.log,
-	log10: Math.log10,
-	log2: Math.log2,
-	equal: (a, b) => (Number.isNaN(a - b) ? Number.NaN : Number(a === b)),
-	less: (a, b) => (Number.isNaN(a - b) ? Number.NaN : Number(a < b)),
-	and: (a, b) => (a === 0 || b === 0 ? 0 : a * b),
-	or: (a, b) => (a === 1 || b === 1 ? 1 : a + b),
-	isNull: (a) => Number(Number.isNaN(a)),
-	if: (a, b, c) => (a === 1 ? b : c),
-};
 
 /**
  * Computes an expression for each row. No value can make it fail: an undefined or infinite result is null.
@@ -79,10 +56,53 @@ function runStep(step: Step, { columns, values, first, rows }: Block, into: Floa
 		const codes = values[step.args[0]]!;
 		for (let row = 0; row < rows; row++) into[row] = step.table[codes[row]! + 1] ?? Number.NaN;
 	} else {
-		const apply = OPERATORS[step.op];
 		const [a = into, b = a, c = a] = step.args.map((at) => values[at]);
-		for (let row = 0; row < rows; row++) into[row] = finite(apply(a[row]!, b[row]!, c[row]!));
+		for (let row = 0; row < rows; row++) into[row] = finite(compute(step.op, a[row]!, b[row]!, c[row]!));
 	}
+}
+
+/**
+ * Applies an operator to operands that are finite or NaN. A table of functions would box every number, and
+ * this can be inlined.
+ */
+function compute(op: Operator, a: number, b: number, c: number): number {
+	switch (op) {
+		case "add":
+			return a + b;
+		case "subtract":
+			return a - b;
+		case "multiply":
+			return a * b;
+		case "divide":
+			return a / b;
+		case "floor":
+			return Math.floor(a);
+		case "less":
+			return Number.isNaN(a - b) ? Number.NaN : +(a < b);
+		case "equal":
+			return Number.isNaN(a - b) ? Number.NaN : +(a === b);
+		case "if":
+			return a === 1 ? b : c;
+		case "and":
+			return a === 0 || b === 0 ? 0 : a * b;
+		case "or":
+			return a === 1 || b === 1 ? 1 : a + b;
+		case "isNull":
+			return +Number.isNaN(a);
+		default:
+			return computeFunction(op, a, b);
+	}
+}
+
+function computeFunction(
+	op: "remainder" | "power" | "abs" | "sqrt" | "exp" | "ln" | "log10" | "log2",
+	a: number,
+	b: number,
+): number {
+	if (op === "remainder") return (Math.abs(a / b) < QUOTIENT_LIMIT ? a : Number.NaN) % b;
+	// NaN ** 0 is 1, so the second term brings the null back.
+	if (op === "power") return a ** b + 0 * a;
+	return Math[op === "ln" ? "log" : op](a);
 }
 
 /** Replaces an infinity by NaN, and -0 by 0. */

@@ -3,7 +3,8 @@ import { isPlainName } from "./tokens.ts";
 
 export type Form =
 	| { readonly kind: "number"; readonly value: number }
-	| { readonly kind: "text" | "date" | "column"; readonly value: string }
+	| { readonly kind: "text" | "date"; readonly value: string }
+	| { readonly kind: "column"; readonly value: string }
 	| { readonly kind: "true" | "false" | "null" }
 	| { readonly kind: "prefix"; readonly operator: string }
 	| { readonly kind: "binary"; readonly operator: string }

@@ -62,7 +62,7 @@ const FORMS: Record<string, (string | Pair)[]> = {
 			doubles(`date_diff('${part}', $d, $d)`, `date_sub('${part}', $d, $d)`),
 		),
 	],
-	d: [["$d + $n", "moved($d, $n)"], ["$d - $n", "moved($d, - $n)"], ...choosing("$d")],
+	d: [["$d + $n * 1", "moved($d, $n)"], ["$d - $n * 1", "moved($d, - $n)"], ...choosing("$d")],
 	b: [
 		...["$b and $b", "$b or $b", "not $b", "$b = $b", "$b < $b", "$d >= '2000-02-29'", ...choosing("$b")],
 		...comparing("$n"),
