@@ -92,3 +92,15 @@ it("suggests distinct edges for a column of timestamps", () => {
 	expect(new Set(edges).size).toBe(edges.length);
 	expect([edges[0], edges.at(-1)]).toEqual(label.bounds);
 });
+
+it("makes the person the unit of every query on a dataset that names one", () => {
+	const records = { ...STAYS, person: "patient" };
+	const files = ["count", "histogram", "mean", "persons", "rowsPerPerson"].map(
+		(kind) =>
+			formFor({ technique: "query", "query.kind": kind, "query.privacy.rowsPerPerson": "4" }, records).file,
+	);
+	const promises = files.map(
+		(file) => traitsOf(resolveSpecification(parseAnyJob(file, "form"), records)).promise,
+	);
+	expect(promises.map((promise) => promise?.person?.rowsPerPerson)).toEqual([4, 4, 4, 1, 1]);
+});

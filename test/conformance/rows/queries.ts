@@ -16,6 +16,7 @@ import {
 	type TableName,
 	WARDS,
 } from "./descriptive.ts";
+import { PERSON_QUERY_CELLS } from "./personQueries.ts";
 
 type Kind = QueryAnswer["kind"];
 type AnswerOf<K extends Kind> = Extract<QueryAnswer, { kind: K }>;
@@ -186,6 +187,7 @@ function releaseCells(on: readonly [TableName, string]): Cell[] {
 export const QUERY_CELLS: readonly Cell[] = [
 	...QUERY_CASES.flatMap(cellsOf),
 	...TABLE_INPUTS.flatMap(releaseCells),
+	...PERSON_QUERY_CELLS,
 	{
 		...releaseCell(
 			["patients", "more records than the largest answer"],

@@ -17,6 +17,11 @@ import { agreedJob } from "./agreedJob.ts";
 
 const WITH_DELTA = { epsilon: 1, delta: 1e-6 };
 
+/** Adds epsilon and delta to the query's own unit of privacy, if it states one. */
+function under(privacy: object, query: object): object {
+	return { ...query, privacy: { ...privacy, ...(query as { privacy?: object }).privacy } };
+}
+
 export function queried(dataset: CodedRecords, { description }: Table): QueryRecords {
 	return { dataset, label: description.label, features: columnsOf(description.features) };
 }
@@ -25,7 +30,7 @@ export function queried(dataset: CodedRecords, { description }: Table): QueryRec
 function locally(table: Table, query: object, privacy: object): QueryAnswer {
 	const records = pooled(table.parts);
 	const publicSize = publicSizeOf(offered(records, table.description));
-	const spec = withRoomFor(parseQuerySpec({ ...query, privacy }), publicSize);
+	const spec = withRoomFor(parseQuerySpec(under(privacy, query)), publicSize);
 	return withCaveats(
 		planLocally(spec).answer(queried(records, table), seededWords(28)),
 		spec,
@@ -35,7 +40,7 @@ function locally(table: Table, query: object, privacy: object): QueryAnswer {
 
 function asJob(table: Table, query: object): QueryAnswer {
 	const { spec, plan, jobPlan } = agreedJob<ResolvedQueryJob, QueryPlan>(
-		{ technique: "query", query: { ...query, privacy: WITH_DELTA } },
+		{ technique: "query", query: under(WITH_DELTA, query) },
 		table.parts.map((part) => offered(part, table.description)),
 	);
 	const vectors = table.parts.map((part) => contributeToQuery(queried(part, table), spec.query, plan).vector);

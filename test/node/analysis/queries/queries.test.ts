@@ -118,6 +118,12 @@ async function audit() {
 }
 
 describe("questions to one's own records", () => {
+	it("are refused before any charge if their unit is the person and the schema names none", async () => {
+		const asked = (await service()).ask(count({ epsilon: 1, unit: "person" }), context);
+		await expect(asked).rejects.toMatchObject({ code: "policy.unit" });
+		expect(steps).toEqual([]);
+	});
+
 	it("are refused before any charge above the policy's epsilon, however the noise is stated", {
 		tags: "slow",
 	}, async () => {

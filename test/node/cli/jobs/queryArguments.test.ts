@@ -87,3 +87,15 @@ describe("a query's options", () => {
 		expect(() => parseQuerySpec(specOf("mean", { column: "age" }))).toThrow(/bounds/);
 	});
 });
+
+it("makes the person the unit if the dataset names one or a bound is given", () => {
+	const privacyOf = (flags: object, hasPerson: boolean) =>
+		querySpecOf("count", { epsilon: 1, ...flags }, () => false, hasPerson).privacy;
+	expect(privacyOf({}, false)).toStrictEqual({ epsilon: 1 });
+	expect(privacyOf({}, true)).toStrictEqual({ epsilon: 1, unit: "person" });
+	expect(privacyOf({ rowsPerPerson: 3 }, false)).toStrictEqual({
+		epsilon: 1,
+		unit: "person",
+		rowsPerPerson: 3,
+	});
+});

@@ -53,7 +53,7 @@ describe("private query release", () => {
 		for (let i = 0; i < trials; i++) {
 			for (const { kind, answer, error95 } of releaseQueries(records, release, words)) {
 				if (kind === "mode") expect(answer).toBe("a");
-				else if (typeof answer !== "number") throw new Error(kind);
+				else if (typeof answer !== "number" || kind === "rowsPerPerson") throw new Error(kind);
 				else if (kind === "quantile") {
 					const rank = ages.filter((age) => age <= answer).length;
 					if (Math.abs(rank - 300) > error95 + 9) beyond++;
