@@ -10,6 +10,7 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import { MAX_SPEC_BYTES } from "../../protocols/agreement/messages.ts";
 import { checkAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { asProposed, techniqueOf, traitsOf } from "../../src/catalog/techniques.ts";
+import { registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts";
 import { gaussian, type PrivacyEvent } from "../../src/privacy/accounting/events.ts";
 import { gaussianEpsilon } from "../../src/privacy/accounting/gaussian.ts";
 import { PARTITIONS } from "../../src/privacy/budget/records.ts";
@@ -111,7 +112,7 @@ export class TrainAccounts implements TrainService {
 				.then((answer) => techniqueOf(spec).jobPlan(spec, participation, answerOf(answer, "planned").plan));
 			return planned;
 		};
-		const draft = { ...withPublicSizes(opened), description: spec.data.description! };
+		const draft = { ...withPublicSizes(opened), description: registeredSchemaOf(spec.data.description!) };
 		const isStreamed = stream || opened.streamed !== undefined;
 		const offered =
 			datasets.offered(dataset) ??

@@ -7,7 +7,7 @@ import { catalog } from "../../src/data/catalog.ts";
 import type { CodedRecords } from "../../src/data/dataset.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
+import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import { isLegacySplit } from "../../src/data/split/split.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
@@ -309,17 +309,18 @@ export class Datasets implements DataService {
 	}
 
 	/** Returns the stream of a streamed dataset, and undefined for any other. */
-	streamed(name: string): RegisteredStream | undefined {
+	streamed(name: string, description?: DatasetSchema): RegisteredStream | undefined {
 		const dataset = this.#known.get(name);
-		return dataset?.streamed === undefined ? undefined : this.#set(dataset);
+		return dataset?.streamed === undefined ? undefined : this.#set(dataset, description);
 	}
 
 	/**
 	 * Returns the input for a pass over any dataset, streamed or in memory.
+	 * @param description the job's schema
 	 * @throws AlthingError `data.not_found`
 	 */
-	source(name: string): RegisteredStream {
-		return this.#set(this.require(name));
+	source(name: string, description?: DatasetSchema): RegisteredStream {
+		return this.#set(this.require(name), description);
 	}
 
 	#set(dataset: RegisteredDataset, description = dataset.description): RegisteredStream {
@@ -481,9 +482,9 @@ function describe(given: string | Record<string, unknown>): DatasetSchema {
 			`There is no built-in schema "${given}". Choose one of ${[...catalog.keys()].join(", ")}, or provide your own schema.`,
 		);
 	}
-	const parsed = datasetSchemaShape.safeParse(given);
+	const parsed = registeredSchemaShape.safeParse(given);
 	if (parsed.success) return parsed.data;
-	const problems = explainIssues(datasetSchemaShape, given, parsed.error).map((issue) => issueText(issue));
+	const problems = explainIssues(registeredSchemaShape, given, parsed.error).map((issue) => issueText(issue));
 	throw new AlthingError("data.bad_description", `The schema is not valid. ${problems.join("; ")}`);
 }
 

@@ -23,6 +23,7 @@ import type { JobDetail, JobSummary } from "../api/jobs/jobs.ts";
 import { MAX_ANNOUNCEMENT_BYTES } from "../network/port.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
 import { KeyChecks } from "./admission/keyChecks.ts";
+import { requireCohortSize } from "./admission/minimumCohort.ts";
 import { hasRoom, outdated, type UnstartedJob } from "./admission/proposalLimits.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
 import { JobDecisions } from "./jobDecisions.ts";
@@ -493,6 +494,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				journal: options.store.journal,
 				recordsOf: (kind) => this.#recordsOf(kind),
 				startingParameters: (runtime) => this.#starting.of(runtime),
+				requireCohort: (runtime) => requireCohortSize(runtime, options.datasets),
 				blobs: options.store.blobs,
 				plan: (spec, who) =>
 					// A completed job is planned only for display, so the current limits do not apply.

@@ -2,7 +2,7 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import { derivationFacts } from "../data/derivation/derivationText.ts";
-import { assuming } from "../jobs/commonDisclosures.ts";
+import { assuming, withChosenCohort } from "../jobs/commonDisclosures.ts";
 import type { Disclosure } from "../jobs/disclosure.ts";
 import { listedAnswer } from "../jobs/results/listing.ts";
 import type { JobOutcome, Presentation } from "../jobs/results/presentation.ts";
@@ -47,8 +47,9 @@ export function traitsOf(spec: Specification): JobTraits {
 /** The disclosure statement of a resolved job: the one source for approvals, reports and the replay audit. */
 export function disclosureOf(spec: Specification): Disclosure {
 	const technique = techniqueOf(spec);
-	const statement = technique.disclosure(spec);
 	const { promise, comparesKeys, alignment } = technique.traits(spec);
+	const own = technique.disclosure(spec);
+	const statement = spec.data.description?.derivation ? withChosenCohort(own, promise !== undefined) : own;
 	// A job that joins records by key expects a person at every participant, and a job of one organization has no others.
 	if (promise?.person === undefined || technique.alone || comparesKeys || alignment) return statement;
 	const assumption = `no person with rows at more than ${promise.person.sitesPerPerson} of the participants (privacy.sitesPerPerson)`;

@@ -4,6 +4,7 @@ import {
 	type Audience,
 	type DisclosedItem,
 	type Disclosure,
+	exactItems,
 	type Protection,
 } from "./disclosure.ts";
 import { type Alignment, MAX_EXCHANGES } from "./traits.ts";
@@ -58,6 +59,29 @@ export function protectionOf(privacy: StatedPrivacy): Protection {
 export function aggregated(id: string, what: string, privacy: StatedPrivacy): DisclosedItem {
 	const assumes = privacy.mechanism === "site_gaussian" ? [] : [ASSUMPTIONS.fewCorrupt];
 	return { id, what, to: PARTICIPANTS, protection: protectionOf(privacy), assumes };
+}
+
+/**
+ * Completes the statement of a job that selects rows or derives columns. Nothing is added if no item is exact.
+ * @param isPrivate whether the job has a differential privacy guarantee
+ */
+export function withChosenCohort(statement: Disclosure, isPrivate: boolean): Disclosure {
+	const [exact] = exactItems(statement);
+	if (exact === undefined) return statement;
+	const chosen: DisclosedItem = {
+		id: "chosen_cohort",
+		what: "the values of a single record, which exact results can single out because the submitter chose the cohort and the columns",
+		to: exact.to,
+		protection: EXACT,
+		assumes: [],
+	};
+	const minimum: DisclosedItem = {
+		...chosen,
+		id: "cohort_minimum",
+		what: "whether your cohort is below the charter's minimum number of records, because you then drop out",
+		to: { kind: "members" },
+	};
+	return { ...statement, items: [...statement.items, chosen, ...(isPrivate ? [] : [minimum])] };
 }
 
 /** A party to a PSI cannot distinguish a crash from a deliberate restart with other keys. */

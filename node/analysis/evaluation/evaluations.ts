@@ -4,6 +4,11 @@
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import {
+	derivationKeysOf,
+	describedColumns,
+	effectiveSchema,
+} from "../../../src/data/derivation/effectiveSchema.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
@@ -45,22 +50,30 @@ export class Evaluations implements EvaluationService {
 			);
 		}
 		const { datasets, audit } = this.#parts;
-		const { measured, reference, dataset, by } = await this.#resolved(request);
+		const { measured, reference, dataset, description, by } = await this.#resolved(request);
+		if (caller.role === "auditor" && description.derivation !== undefined) {
+			throw new AlthingError(
+				"rpc.forbidden",
+				"Auditors cannot evaluate a model with a cohort or derived columns, because exact metrics could single out a record. Ask a privacy officer.",
+			);
+		}
 		const models = [await measured.model.portable(request.personal ?? false)];
 		if (reference !== undefined) models.push(await reference.model.portable(false));
-		await audit.append(dataUsed(datasets.require(dataset), "evaluation", { actor: caller.tokenName }));
-		const figures = await datasets.streams.figures(datasets.source(dataset), { models, by });
+		await audit.append(
+			dataUsed(datasets.require(dataset), "evaluation", { actor: caller.tokenName }, description),
+		);
+		const figures = await datasets.streams.figures(datasets.source(dataset, description), { models, by });
 		const isByPerson = datasets.require(dataset).description.person !== undefined;
 		return { model: measured.record.id, dataset, ...(isByPerson && { unit: "person" }), ...figures };
 	}
 
 	async propose(request: FederatedEvaluationRequest, context: CallContext): Promise<JobSummary> {
-		const { datasets, models, jobs, members } = this.#parts;
+		const { models, jobs, members } = this.#parts;
 		const { epsilon, delta, unit, rowsPerPerson, sitesPerPerson, sites, maximumRecordsPerSite } = request;
-		const { measured, reference, dataset, by } = await this.#resolved(request);
+		const { measured, reference, dataset, description, by } = await this.#resolved(request);
 		const [model, against] = [modelName(measured), reference && modelName(reference)];
 		// Every member will run the same check.
-		await models.released(against ? [model, against] : [model], datasets.require(dataset).description);
+		await models.released(against ? [model, against] : [model], description);
 		const evaluation = {
 			...(against && { against }),
 			...(by && { by }),
@@ -101,13 +114,19 @@ export class Evaluations implements EvaluationService {
 				{ dataset: set.name },
 			);
 		}
-		requireSameRecords(measured, set.description);
-		if (reference !== undefined) requireSameRecords(reference, set.description);
+		const description = effectiveSchema(
+			set.description,
+			derivationKeysOf(measured.spec.data.description),
+			"model",
+		);
+		requireSameRecords(measured, description);
+		if (reference !== undefined) requireSameRecords(reference, description);
 		return {
 			measured,
 			reference,
 			dataset: set.name,
-			by: by === undefined ? undefined : checkedGroups(by, set),
+			description,
+			by: by === undefined ? undefined : checkedGroups(by, describedColumns(description, set.columns)),
 		};
 	}
 }

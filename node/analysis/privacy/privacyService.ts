@@ -179,16 +179,18 @@ export class Privacy implements PrivacyService {
 		const { participants, corruption, attacker, canaries, significance } = params;
 		const spec = checkNetworkJob(params.spec, "audit");
 		// Applies the job's settings to the local dataset, whichever dataset the job names.
-		const data = { set: dataset.name, description: dataset.description };
+		const data = { ...spec.data, set: dataset.name, description: dataset.description };
+		const resolved = resolveJobSpec({ ...spec, data });
+		const { description } = resolved.data;
 		await this.#parts.auditLog.append(
-			dataUsed(dataset, "privacy_audit", { actor: context.caller.tokenName }),
+			dataUsed(dataset, "privacy_audit", { actor: context.caller.tokenName }, description),
 		);
 		return this.#ask(
 			"audit",
 			{
-				spec: withRoom(resolveJobSpec({ ...spec, data }), dataset.trainingRows + canaries),
+				spec: withRoom(resolved, dataset.trainingRows + canaries),
 				who: { participants, corruption, minimumSurvivors: participants },
-				records: await this.#parts.datasets.parts(dataset.name),
+				records: await this.#parts.datasets.parts(dataset.name, description),
 				engine: this.#parts.engine,
 				attacker,
 				canaries,

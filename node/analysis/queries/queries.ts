@@ -2,9 +2,12 @@
  * Differentially private queries on a local dataset. Each query is planned, then charged, and only then
  * answered.
  */
+
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { describedColumns, effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
+import { derivationKeys } from "../../../src/data/derivation/keys.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { type ContributionBounds, contributionBoundsOf } from "../../../src/jobs/keys/contributionBounds.ts";
@@ -18,9 +21,10 @@ import { releaseCaveats, withCaveats } from "../../../src/techniques/queries/cav
 import { withRoomFor } from "../../../src/techniques/queries/local.ts";
 import { parseQueryRelease, type ReleasedAnswer } from "../../../src/techniques/queries/release.ts";
 import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
+import { checkValue } from "../../../src/yaml/issues.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
-import type { LocalAnswer, LocalRelease, QueryService } from "../../api/data/queries.ts";
+import type { LocalAnswer, LocalRelease, QueriedSet, QueryService } from "../../api/data/queries.ts";
 import { localReleaseEntry } from "../../budget/auditEntries.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
@@ -62,14 +66,15 @@ export class Queries implements QueryService {
 	 *   `policy.unit`, `policy.many_records`, `budget.exceeded`, all before anything is charged
 	 */
 	async ask(
-		{ dataset, query }: { readonly dataset: string; readonly query: JsonObject },
+		{ query, ...set }: QueriedSet & { readonly query: JsonObject },
 		context: CallContext,
 	): Promise<LocalAnswer> {
 		const parsed = parseQuerySpec(query);
-		const registered = this.#options.datasets.require(dataset);
+		const registered = this.#options.datasets.require(set.dataset);
+		const data = queriedData(registered, set);
 		const spec = withRoomFor(parsed, publicSizeOf(publicSizes(registered)), minPublicSize(registered));
-		const { id, answer, charged } = await this.#answer(dataset, { kind: "query", spec }, context);
-		return { id, answer: plain(withCaveats(answer as QueryAnswer, spec, schemaOf(registered))), charged };
+		const { id, answer, charged } = await this.#answer(set.dataset, data, { kind: "query", spec }, context);
+		return { id, answer: plain(withCaveats(answer as QueryAnswer, spec, schemaOf(data))), charged };
 	}
 
 	/**
@@ -77,27 +82,27 @@ export class Queries implements QueryService {
 	 * @throws AlthingError as {@link Queries.ask}
 	 */
 	async release(
-		{ dataset, release }: { readonly dataset: string; readonly release: JsonObject },
+		{ release, ...set }: QueriedSet & { readonly release: JsonObject },
 		context: CallContext,
 	): Promise<LocalRelease> {
 		const spec = parseQueryRelease(release);
-		const schema = schemaOf(this.#options.datasets.require(dataset));
-		const { id, answer, charged } = await this.#answer(dataset, { kind: "release", spec }, context);
+		const data = queriedData(this.#options.datasets.require(set.dataset), set);
+		const { id, answer, charged } = await this.#answer(set.dataset, data, { kind: "release", spec }, context);
 		const released = answer as readonly ReleasedAnswer[];
 		const answers = released.map(({ event: _, ...shown }) => shown);
-		const { person, warnings } = releaseCaveats(released, spec, schema);
+		const { person, warnings } = releaseCaveats(released, spec, schemaOf(data));
 		return { id, answers, charged, ...(person && { person }), ...(warnings && { warnings: [...warnings] }) };
 	}
 
 	async #answer(
 		dataset: string,
+		data: QueriedData,
 		question: Question,
 		{ caller }: CallContext,
 	): Promise<{ id: string; answer: QuestionAnswer; charged: Charged }> {
 		const { pool, datasets, store } = this.#options;
 		const registered = datasets.require(dataset);
-		const { description, columns } = registered;
-		const data: QueriedData = { description, columns };
+		const { description } = data;
 		const mismatch = unitMismatch({ person: personOf(question) }, dataset, description);
 		if (mismatch !== undefined)
 			throw new AlthingError("policy.unit", `The query is refused: ${mismatch}. Nothing was charged.`);
@@ -109,11 +114,11 @@ export class Queries implements QueryService {
 		const id = `query-${toHex(randomBytes(8))}`;
 		const charged = await this.#charge(id, dataset, question, cost, caller.tokenName);
 		const subject = { actor: caller.tokenName, job: id, dataset };
-		await store.audit.append(dataUsed(registered, "query", subject));
+		await store.audit.append(dataUsed(registered, "query", subject, description));
 		const asked: Asked =
 			question.kind === "query"
-				? { sums: await datasets.streams.sums(datasets.source(dataset), question.spec) }
-				: { dataset: await datasets.records(dataset) };
+				? { sums: await datasets.streams.sums(datasets.source(dataset, description), question.spec) }
+				: { dataset: await datasets.records(dataset, description) };
 		const { answer } = answerOf(
 			await pool().run({ kind: "answerQuestion", data, question, asked }),
 			"questionAnswer",
@@ -177,6 +182,12 @@ export class Queries implements QueryService {
 
 function personOf({ spec }: Question): ContributionBounds | undefined {
 	return contributionBoundsOf(spec.privacy ?? {});
+}
+
+/** @throws AlthingError `query.invalid`, `data.bad_derivation`, `expression.*` */
+function queriedData({ description, columns }: QueriedData, { where, derive }: QueriedSet): QueriedData {
+	const keys = checkValue({ where, derive }, derivationKeys, { code: "query.invalid", root: "query" });
+	return describedColumns(effectiveSchema(description, keys, "statistics"), columns);
 }
 
 /** A dataset's schema, with the file's column names where the schema only counts its columns. */

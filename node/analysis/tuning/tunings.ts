@@ -3,10 +3,12 @@
  * executed in the background. Its outcome is stored with the charge, so a restart can lose a run in progress
  * but never its charge.
  */
+
 import { setTimeout } from "node:timers/promises";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { isEffective } from "../../../src/data/schema.ts";
 import { checkSpecification } from "../../../src/jobs/specification.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
@@ -29,6 +31,7 @@ import type { Logger } from "../../logging/logger.ts";
 import type { Store } from "../../store/index.ts";
 import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
 import { checkNetworkJob } from "../networkJob.ts";
+import { blankLike } from "./blankRecords.ts";
 import type { TuningResult, TuningTask } from "./tuningTasks.ts";
 
 export interface TuningsOptions {
@@ -98,7 +101,7 @@ export class Tunings implements TuningService {
 		const { audit } = this.#options.store;
 		const subject = { actor: caller.tokenName, job: id, dataset: data.name };
 		await Promise.all([
-			audit.append(dataUsed(data, "tuning", subject)),
+			audit.append(dataUsed(data, "tuning", subject, resolved.data.description)),
 			// Logged at the start, because the end time would reveal the number of trials.
 			audit.append(
 				localReleaseEntry(subject, { kind: "tuning", mechanism: MECHANISM, epsilonSpent: tuning.epsilon }),
@@ -162,10 +165,13 @@ export class Tunings implements TuningService {
 		record: KeepOutcome,
 	): Promise<{ readonly outcome: Outcome; readonly ms: number }> {
 		const { backend, datasets } = this.#options;
-		const records = await datasets.parts(data.name);
+		const { description } = plan.jobs[0]!.data;
+		const records = await datasets.parts(data.name, description);
 		const work = { plan, records, backend };
 		const options = { timeoutMs: RUN_TIMEOUT_MS };
-		const rehearsed = await this.#pool.run({ kind: "rehearse", ...work }, options);
+		// The rehearsal's duration is revealed, so it must not depend on the size of a cohort.
+		const rehearsal = isEffective(description) ? blankLike(records, data) : records;
+		const rehearsed = await this.#pool.run({ kind: "rehearse", ...work, records: rehearsal }, options);
 		const { tookMs } = rehearsed as Extract<TuningResult, { kind: "rehearse" }>;
 		const longestMs = Math.min(LONGEST_WAIT_MS, plan.maxTrials * tookMs);
 		let ms = Date.now() + longestMs;

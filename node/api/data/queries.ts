@@ -5,6 +5,17 @@ import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import { chargedForAnswer, jsonObject } from "../common.ts";
 
+/** The parameters that select a cohort and derive columns, as `data.where` and `data.derive` do in a job. */
+export const cohortParams = {
+	/** An SQL condition, such as `age > 50`. */
+	where: z.string().optional(),
+	/** The derived columns in order, each with `name`, `expression` and, for a number or a date, `bounds`. */
+	derive: z.array(jsonObject).optional(),
+};
+
+/** A dataset, or a cohort of it. */
+export type QueriedSet = { readonly dataset: string } & z.infer<z.ZodObject<typeof cohortParams>>;
+
 export const localAnswer = z.object({
 	/** The ID of the charge in the budget. */
 	id: z.string(),
@@ -38,10 +49,10 @@ export interface QueryService {
 	/**
 	 * Charges the dataset's budget, then answers. Throws `query.invalid`, `data.not_found`, `budget.exceeded`.
 	 */
-	ask(params: { dataset: string; query: JsonObject }, context: CallContext): Promise<LocalAnswer>;
+	ask(params: QueriedSet & { query: JsonObject }, context: CallContext): Promise<LocalAnswer>;
 	/**
 	 * Answers several queries with the exponential mechanism, dividing one epsilon among them. Throws as `ask`
 	 * does.
 	 */
-	release(params: { dataset: string; release: JsonObject }, context: CallContext): Promise<LocalRelease>;
+	release(params: QueriedSet & { release: JsonObject }, context: CallContext): Promise<LocalRelease>;
 }

@@ -17,6 +17,12 @@ import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { table } from "../common/text.ts";
 import {
+	type CohortOptions,
+	cohortKeysOf,
+	DERIVE_OPTION,
+	queryCohortOf,
+} from "../jobs/derivationArguments.ts";
+import {
 	type BoundOptions,
 	classColumnsOf,
 	type QueryOptions,
@@ -49,6 +55,8 @@ If the schema names a person, the person is the unit of privacy, and one row of 
 
 Examples:
   althing query count --data letter-recognition --where lettr=A --epsilon 0.5
+  althing query mean --data simulated-trial --where "age > 50 and arm = 'control'" \\
+    --derive "years:0..5=months / 12" --column years --bounds 0,5 --epsilon 1
   althing query mean --data breast-cancer --column radius_mean --bounds 5,30 --epsilon 1
   althing query quantiles --data breast-cancer --column radius_mean --bounds 0,40 --fractions 0.1,0.5,0.9 --epsilon 1
   althing query rowsPerPerson --data admissions --fractions 0.5,0.9 --epsilon 0.5
@@ -58,6 +66,7 @@ Examples:
 
 interface AskOptions extends QueryOptions {
 	readonly data: string;
+	readonly derive?: readonly string[];
 	readonly federation?: boolean;
 	readonly timeout?: number;
 }
@@ -91,9 +100,10 @@ export function registerQuery(program: Command, bind: Bind): void {
 			)
 			.option(
 				"--where <condition>",
-				"filter by column=value or column:min..max; repeat to require several conditions",
+				"filter by an SQL condition, column=value or column:min..max; repeat to require several conditions",
 				repeated,
 			)
+			.option(...DERIVE_OPTION, repeated)
 			.option("--fractions <list>", "quantiles to compute (default: 0.25,0.5,0.75; for rowsPerPerson, 0.5)")
 			.option("--top <k>", "number of categories that topK returns", parseInteger)
 			.option(
@@ -133,17 +143,23 @@ export function registerQuery(program: Command, bind: Bind): void {
 		(session, [kind = ""], options) => ask(session, kind, options),
 	);
 
-	bind<BoundOptions & { data: string }>(
+	bind<BoundOptions & CohortOptions & { data: string }>(
 		query
 			.command("release <file>")
 			.description("answer a file of queries with the exponential mechanism")
 			.requiredOption("--data <set>", "dataset to query")
 			.option(
+				"--where <condition>",
+				"SQL condition that selects the rows; repeat to require several",
+				repeated,
+			)
+			.option(...DERIVE_OPTION, repeated)
+			.option(
 				"--rows-per-person <count>",
 				"use at most this many matching rows of each person (default: the file's, or 1)",
 				parseInteger,
 			),
-		async ({ client, out }, [file = ""], { data, ...bounds }) => {
+		async ({ client, out }, [file = ""], { data, where, derive, ...bounds }) => {
 			const { readReleaseFile } = await import("../jobs/jobFile.ts");
 			const stated = await readReleaseFile(file);
 			const hasPerson = (await registeredSchema(await client(), data))?.person !== undefined;
@@ -152,7 +168,11 @@ export function registerQuery(program: Command, bind: Bind): void {
 			const release = unit
 				? { ...stated, privacy: { unit, ...(stated.privacy as object), ...flags } }
 				: stated;
-			const answer = await (await client()).call("query.release", { dataset: data, release });
+			const answer = await (await client()).call("query.release", {
+				dataset: data,
+				release,
+				...cohortKeysOf({ where, derive }),
+			});
 			out.result(answer, ({ answers, person, charged }) =>
 				[
 					...warningBlocks(warningsIn(answer), out),
@@ -177,9 +197,15 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 	const { out } = session;
 	const client = await session.client();
 	const schema = await registeredSchema(client, options.data);
-	const query = querySpecOf(kind, options, classColumnsOf(schema), schema?.person !== undefined);
+	const { conditions, keys } = queryCohortOf(options, schema);
+	const query = querySpecOf(
+		kind,
+		{ ...options, where: conditions },
+		classColumnsOf(schema),
+		schema?.person !== undefined,
+	);
 	if (options.federation !== true) {
-		const answer = await client.call("query.ask", { dataset: options.data, query });
+		const answer = await client.call("query.ask", { dataset: options.data, query, ...keys });
 		out.result(answer, ({ answer: found, charged }) =>
 			[
 				resultText(queryResult(found as unknown as QueryAnswer), out),
@@ -191,7 +217,7 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 	const spec = {
 		name: `query-${kind.toLowerCase()}`,
 		technique: "query",
-		data: { set: options.data },
+		data: { set: options.data, ...keys },
 		query,
 	};
 	const { id } = await client.call("job.submit", { spec });

@@ -10,7 +10,7 @@ export interface QueryOptions extends BoundOptions {
 	readonly column?: string;
 	readonly bounds?: string;
 	readonly by?: readonly string[];
-	readonly where?: readonly string[];
+	readonly where?: readonly string[] | undefined;
 	readonly fractions?: string;
 	readonly top?: number;
 	readonly levels?: number;

@@ -14,6 +14,11 @@ export interface StreamedRecords {
 	readonly split: SplitKind;
 	readonly trainingRows: number;
 	readonly heldOutRows: number;
+	/**
+	 * The sizes of the whole dataset, if the counts above are a cohort's. Plan passes by these, so that the rhythm of
+	 * the rounds does not show the cohort's size.
+	 */
+	readonly registered?: { readonly trainingRows: number; readonly heldOutRows: number };
 	/** Present if the schema names a person. */
 	readonly persons?: PersonCounts | undefined;
 	/** See {@link PassRequest.float32Codes}. */

@@ -74,7 +74,7 @@ export class JobStream {
 		this.#trainingRows = this.#byPerson ? personsOf(records).training : records.trainingRows;
 		const here = {
 			features: inputCount(records.description),
-			trainingRows: this.#trainingRows,
+			trainingRows: this.#byPerson ? this.#trainingRows : (records.registered ?? records).trainingRows,
 			memoryMiB: batchMemoryMiB,
 		};
 		this.#roundsAPass = roundsAPass(work, { ...here, rounds: spec.training.rounds });
@@ -260,7 +260,8 @@ export class JobStream {
 		const { records, batchMemoryMiB } = this.#options;
 		const { heldOutRows } = records;
 		const width = inputCount(records.description);
-		if (heldOutRows * 4 * (width + 1) > (batchMemoryMiB * 2 ** 20) / 4) return undefined;
+		if ((records.registered ?? records).heldOutRows * 4 * (width + 1) > (batchMemoryMiB * 2 ** 20) / 4)
+			return undefined;
 		const features = new Float32Array(heldOutRows * width);
 		const labels = new Float32Array(heldOutRows);
 		let at = 0;

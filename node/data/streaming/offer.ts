@@ -28,7 +28,7 @@ export function streamOffer(
 	dataset: RegisteredDataset,
 	{ batchMemoryMiB, engineMemoryMiB }: StreamSettings,
 ): StreamOffer {
-	const { name, description, trainingRows, heldOutRows } = dataset;
+	const { name, trainingRows, heldOutRows } = dataset;
 	// The kind of split is public. Whether any rows repeat is not.
 	const counting = splitKind(dataset) === "occurrences" ? counterBytes(trainingRows + heldOutRows) : 0;
 	return {
@@ -51,7 +51,7 @@ export function streamOffer(
 				return new AlthingError("data.cannot_stream", `dataset ${name} is streamed on this node: ${how}`);
 			try {
 				const { rounds } = spec.training;
-				const here = { features: inputCount(description), trainingRows, memoryMiB: batchMemoryMiB };
+				const here = { features: inputCount(spec.data.description), trainingRows, memoryMiB: batchMemoryMiB };
 				if (how.kind === "epochs") shuffleRows(spec.training, here);
 				else roundsAPass(how, { ...here, rounds });
 				return undefined;

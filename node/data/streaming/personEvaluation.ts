@@ -31,7 +31,10 @@ export class PersonEvaluation {
 			personsOf(records).heldOut / Math.min(MAX_PERSONS_AT_ONCE, roomBytes / PERSON_BYTES),
 		);
 		this.#fitsCache =
-			records.heldOutRows * 4 * (inputCount(records.description) + 1 + PERSON_WORDS) <= roomBytes;
+			(records.registered ?? records).heldOutRows *
+				4 *
+				(inputCount(records.description) + 1 + PERSON_WORDS) <=
+			roomBytes;
 	}
 
 	/** @throws AlthingError `data.*`, `learning.*` */

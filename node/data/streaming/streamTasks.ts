@@ -80,6 +80,8 @@ export type StreamTask =
 	/** Evaluates a model on the test set. */
 	| { readonly kind: "figures"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
 	| { readonly kind: "tally"; readonly set: RegisteredStream; readonly question: ParticipantQuery }
+	/** Compares the training set of a cohort with a minimum size. */
+	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
 	/** Frees a job's resources before its thread exits. */
 	| { readonly kind: "close" };
@@ -115,4 +117,5 @@ export type StreamResult =
 	| { readonly kind: "sums"; readonly sums: Float64Array }
 	| { readonly kind: "keys"; readonly result: KeyPassResult }
 	| { readonly kind: "figures"; readonly figures: TestMetrics }
+	| { readonly kind: "minimum"; readonly isMet: boolean }
 	| { readonly kind: "closed" };

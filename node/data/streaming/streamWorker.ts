@@ -3,7 +3,7 @@
 import { chunksUntil } from "../../../src/data/batches/streamedPass.ts";
 import { collectParts, collectRecords } from "../../../src/data/collect.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
-import { neededFor } from "../../../src/data/split/split.ts";
+import { hasTrainingUnits } from "../../../src/data/derivation/cohortSource.ts";
 import { roundBuffers } from "../../../src/jobs/passes.ts";
 import { columnIn, passOver } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
@@ -12,6 +12,7 @@ import { decodeLocalState, INITIAL_LOCAL_STATE } from "../../../src/techniques/t
 import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { openLocation } from "../sources/openLocation.ts";
+import { openWithSplit, readingWithSplit, withCohortSizes } from "./cohortSet.ts";
 import type { HistogramStream } from "./histogramStream.ts";
 import type { JobRecords } from "./jobRecords.ts";
 import type { JobStream } from "./jobStream.ts";
@@ -21,22 +22,34 @@ import { surveySet } from "./surveySet.ts";
 /** A thread serves one job. */
 let stream: Promise<JobStream> | undefined;
 let histograms: Promise<HistogramStream> | undefined;
+/** The job's dataset, with the sizes of its cohort. */
+let jobSet: RegisteredStream | undefined;
 /** Ends every pass of this thread. */
 const ending = new AbortController();
 /** Tasks that must settle before the thread exits. */
 const underWay = new Set<Promise<unknown>>();
 
+async function setOfJob(set: RegisteredStream): Promise<RegisteredStream> {
+	jobSet ??= await withCohortSizes(set, ending.signal);
+	return jobSet;
+}
+
 function recordsOf(set: RegisteredStream): JobRecords {
-	const { location, description, settings, split } = set;
 	return {
-		open: () => openLocation(location, description, settings, neededFor(split)),
+		open: () => openWithSplit(set),
 		records: set,
-		batchMemoryMiB: settings.batchMemoryMiB,
+		batchMemoryMiB: set.settings.batchMemoryMiB,
 		signal: ending.signal,
 	};
 }
 
-function streamOf({ set, spec, plan, backend }: Extract<StreamTask, { kind: "round" }>): Promise<JobStream> {
+async function streamOf({
+	spec,
+	plan,
+	backend,
+	...task
+}: Extract<StreamTask, { kind: "round" }>): Promise<JobStream> {
+	const set = await setOfJob(task.set);
 	// Imported lazily, so that other tasks do not wait for the training engine to load.
 	stream ??= import("./jobStream.ts").then(
 		(jobs) => new jobs.JobStream({ ...recordsOf(set), spec, plan, backend }),
@@ -45,12 +58,11 @@ function streamOf({ set, spec, plan, backend }: Extract<StreamTask, { kind: "rou
 }
 
 async function reading<T>(
-	{ location, description, settings, split }: StreamedSet,
+	{ location, description, settings }: StreamedSet,
 	read: (source: RecordSource) => Promise<T>,
-	{ needsSplit = false, keysOnly = false } = {},
+	{ raw = false, keysOnly = false } = {},
 ): Promise<T> {
-	const options = { ...(needsSplit ? neededFor(split) : { raw: false }), keysOnly };
-	const source = await openLocation(location, description, settings, options);
+	const source = await openLocation(location, description, settings, { raw, keysOnly });
 	try {
 		return await read(source);
 	} finally {
@@ -94,7 +106,7 @@ async function compare({
 		const pass = async (source: RecordSource) => {
 			for await (const chunk of chunksUntil(source, ending.signal)) visit(chunk, source);
 		};
-		return reading({ ...set, split: "raw" }, pass, { needsSplit: true });
+		return reading(set, pass, { raw: true });
 	});
 }
 
@@ -106,12 +118,13 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 		case "overlap":
 			return { result: { kind: "overlap", found: await compare(task) } };
 		case "collect": {
-			const { description, splitKey: key, split: kind, trainingRows, heldOutRows } = task.set;
+			const set = await withCohortSizes(task.set, signal);
+			const { description, splitKey: key, split: kind, trainingRows, heldOutRows } = set;
 			const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
 			const counts = { trainingRows, heldOutRows, float32Codes: task.set.float32Codes };
 			const collect = (source: RecordSource) =>
 				collectParts({ source, description, split, ...counts, signal });
-			return { result: { kind: "collected", parts: await reading(task.set, collect, { needsSplit: true }) } };
+			return { result: { kind: "collected", parts: await readingWithSplit(set, collect) } };
 		}
 		case "records": {
 			const { label, key, person } = task.set.description;
@@ -129,15 +142,24 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 			return { result: { kind: "round", round }, transfer: roundBuffers(round) };
 		}
 		case "histograms": {
+			const set = await setOfJob(task.set);
 			histograms ??= import("./histogramStream.ts").then(
-				(jobs) => new jobs.HistogramStream(recordsOf({ ...task.set, float32Codes: true }), task.spec),
+				(jobs) => new jobs.HistogramStream(recordsOf({ ...set, float32Codes: true }), task.spec),
 			);
 			const sums = await (await histograms).sums(task.round, task.state);
 			return { result: { kind: "sums", sums }, transfer: [sums.buffer as ArrayBuffer] };
 		}
 		case "figures":
-		case "tally":
-			return { result: await reading(task.set, (source) => evaluate(task, source), { needsSplit: true }) };
+		case "tally": {
+			const set = await withCohortSizes(task.set, signal);
+			return { result: await readingWithSplit(set, (source) => evaluate({ ...task, set }, source)) };
+		}
+		case "minimum": {
+			const isMet = await readingWithSplit(task.set, (source) =>
+				hasTrainingUnits(source, task.minimum, signal),
+			);
+			return { result: { kind: "minimum", isMet } };
+		}
 		case "keys": {
 			const pass = (source: RecordSource) => passOver(source, task.pass, signal);
 			const keysOnly = columnIn(task.pass) === undefined;

@@ -137,6 +137,14 @@ export class DataStreams {
 	}
 
 	/**
+	 * Whether a cohort's training set has at least this many records, or persons if the schema names any.
+	 * @throws AlthingError `data.*`
+	 */
+	async reaches(set: RegisteredStream, minimum: number): Promise<boolean> {
+		return answer(await this.#once({ kind: "minimum", set, minimum }), "minimum").isMet;
+	}
+
+	/**
 	 * Runs a pass over the keys.
 	 * @throws AlthingError `data.*`, `psi.same_keys`
 	 */

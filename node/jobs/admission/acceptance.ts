@@ -301,7 +301,8 @@ export function refusalByMemory(
 	plan: JobPlan,
 	{ participants }: Participation,
 ): Refusal | undefined {
-	const { trainingRows = 0, heldOutRows = 0, stream, description } = registered(spec.data.set) ?? {};
+	const { trainingRows = 0, heldOutRows = 0, stream, description: own } = registered(spec.data.set) ?? {};
+	const description = own && (spec.data.description ?? own);
 	const unfed = stream?.refusal(plan.passes);
 	if (unfed !== undefined) return refusalBy(unfed, "data.cannot_stream");
 	const rows = stream === undefined ? trainingRows + heldOutRows : 0;

@@ -49,6 +49,8 @@ export interface JobSurroundings
 	 * @throws AlthingError `job.no_starting_model`
 	 */
 	readonly startingParameters: (job: JobRuntime) => Promise<Float32Array | undefined>;
+	/** @throws AlthingError `policy.few_records` if the cohort of a job without noise is too small here */
+	readonly requireCohort: (job: JobRuntime) => Promise<void>;
 	/**
 	 * Whether a started job may run immediately. Otherwise {@link JobRuntime.resume} is called when it gets a
 	 * slot.
@@ -329,7 +331,10 @@ export class JobRuntime {
 		const later = await this.#plannedAsFarAsPossible(laterStarts);
 		this.#generations = [first, ...later];
 		await this.#stopped;
-		if (!this.#around.isOver(this)) await this.#around.onEvent(this, { kind: "takenUp" });
+		if (!this.#around.isOver(this)) {
+			await this.#around.onEvent(this, { kind: "takenUp" });
+			await this.#around.requireCohort(this);
+		}
 		const kind = runs.of(this.spec);
 		const { submitter, federationId } = this.proposal;
 		const run = await kind.open(

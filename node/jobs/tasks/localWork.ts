@@ -227,10 +227,11 @@ export class LocalWork {
 		const { datasets, backend } = this.#options;
 		const { streams } = datasets;
 		const { passes } = plan;
+		const { set: name, description } = spec.data;
 		if (isQueryPasses(passes))
-			return { kind: "sums", sums: await streams.sums(datasets.source(spec.data.set), passes.query) };
+			return { kind: "sums", sums: await streams.sums(datasets.source(name, description), passes.query) };
 		if (isTallyPasses(passes)) {
-			const source = datasets.source(spec.data.set);
+			const source = datasets.source(name, description);
 			const models = await this.#options.evaluatedModels.released(passes.models, source.description);
 			const { shape, by, rowsPerPerson } = passes;
 			const question = { models, shape, by, rowsPerPerson, site: passes.sites.indexOf(this.self) };
@@ -244,7 +245,7 @@ export class LocalWork {
 				return undefined;
 			}
 		}
-		const set = datasets.streamed(spec.data.set);
+		const set = datasets.streamed(name, description);
 		if (set === undefined) return undefined;
 		if (isNoPasses(passes)) throw new AlthingError("data.cannot_stream", passes.because);
 		if (isHistogramPasses(passes))

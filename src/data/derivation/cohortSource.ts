@@ -3,10 +3,12 @@
  * Every row of the dataset is assigned to the training or test set before any is left out. A row's side and lot
  * are therefore the same under every derivation, which the dataset's one budget requires.
  */
+
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import { chunksUntil } from "../batches/streamedPass.ts";
 import type { ColumnChunk, RecordSource, RowSides } from "../columns.ts";
+import { personAt } from "../persons/personHash.ts";
 import type { EffectiveSchema, RegisteredSchema } from "../schema.ts";
 import { onePattern } from "../split/rowHashes.ts";
 import { changed, type Split, splitterOf } from "../split/split.ts";
@@ -64,6 +66,27 @@ export async function cohortSizes(
 		for (const isHeldOut of chunk.sides!.heldOut) heldOutRows += isHeldOut;
 	}
 	return { trainingRows: rows - heldOutRows, heldOutRows };
+}
+
+/**
+ * Whether a cohort's training set has at least `minimum` rows, or persons if the source has any.
+ * @param source a {@link cohortSource} with a split
+ * @throws AlthingError `data.*`
+ */
+export async function hasTrainingUnits(
+	source: RecordSource,
+	minimum: number,
+	signal?: AbortSignal,
+): Promise<boolean> {
+	const persons = new Set<string>();
+	let rows = 0;
+	for await (const chunk of chunksUntil(source, signal))
+		for (let row = 0; row < chunk.rows && rows + persons.size < minimum; row++) {
+			if (chunk.sides!.heldOut[row] === 1) continue;
+			if (chunk.persons === undefined) rows++;
+			else persons.add(personAt(chunk, row).join());
+		}
+	return rows + persons.size >= minimum;
 }
 
 /** Builds the function that assigns the chunks of one pass, as a job without a derivation would. */

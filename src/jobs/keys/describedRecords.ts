@@ -1,10 +1,17 @@
 /** Helpers for jobs in which all participants' datasets have the same schema, which the job states. */
 import { z } from "zod";
-import { encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { catalog } from "../../data/catalog.ts";
+import { invalidDerivation } from "../../data/derivation/compile.ts";
+import {
+	type ColumnUse,
+	effectiveSchema,
+	registeredSchemaOf,
+} from "../../data/derivation/effectiveSchema.ts";
+import { type DerivationKeys, derivationKeys } from "../../data/derivation/keys.ts";
 import { sharedSchema } from "../../data/formats/statedFormats.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../data/schema.ts";
+import { isSameValue, schemaDifferences } from "../../data/schemaDifferences.ts";
 import type { OwnRecords, Unfit } from "../ownRecords.ts";
 import type { Specification } from "../specification.ts";
 import { jobName } from "./commonKeys.ts";
@@ -17,38 +24,46 @@ export const describedData = z.strictObject({
 		.describe(
 			"The public schema of the dataset. By default, the submitter's registered schema, or that of the built-in dataset with this name.",
 		),
+	...derivationKeys.shape,
 });
 
 /**
- * Returns the job with its schema filled in, without the keys that describe one organization's file.
+ * Returns the job with its effective schema filled in, without the keys that describe one organization's file.
+ * Resolving the result again changes nothing.
  * @param own this organization's schema of the dataset, used if the submitter gave none
- * @throws AlthingError `job.unknown_data` if there is no schema and the dataset is not built in
+ * @throws AlthingError `job.unknown_data` if there is no schema and the dataset is not built in;
+ *   `data.bad_derivation`, `expression.*`
  */
-export function described<Spec extends Pick<Specification, "data">>(
+export function described<Spec extends { readonly data: Specification["data"] & DerivationKeys }>(
 	spec: Spec,
 	own?: DatasetSchema,
+	use: ColumnUse = "model",
 ): Spec & { data: { description: DatasetSchema } } {
 	const { set } = spec.data;
-	const description = spec.data.description ?? own ?? catalog.get(set)?.description;
-	if (description === undefined) {
+	const stated = spec.data.description ?? own ?? catalog.get(set)?.description;
+	if (stated === undefined) {
 		throw new AlthingError(
 			"job.unknown_data",
 			`Dataset "${set}" is not built in. Add its public schema under data.description.`,
 			{ set },
 		);
 	}
-	return { ...spec, data: { ...spec.data, description: sharedSchema(description) } };
-}
-
-/** Normalizes Unicode, because the same letters can be encoded in two ways. */
-function comparable(description: unknown): Uint8Array {
-	return encodeCanonical(JSON.parse(JSON.stringify(description ?? null).normalize("NFC")));
+	const description = effectiveSchema(sharedSchema(registeredSchemaOf(stated)), spec.data, use);
+	// Otherwise a submitter could show approvers one cohort and sign another.
+	if (stated.derivation !== undefined && !isSameValue(stated, description))
+		throw invalidDerivation(
+			"description",
+			"it does not follow from data.where, data.derive, data.label and data.features. Leave it out, or state the registered schema.",
+		);
+	return { ...spec, data: { ...spec.data, description } };
 }
 
 /** Whether two schemas have the same features and label, so that a model for one also fits the other. */
 export function isSameShape(one: DatasetSchema, other: DatasetSchema): boolean {
-	return equalBytes(comparable([one.features, one.label]), comparable([other.features, other.label]));
+	return isSameValue([one.features, one.label], [other.features, other.label]);
 }
+
+const MAX_NAMED_DIFFERENCES = 8;
 
 /**
  * Refuses a job whose schema differs from the registered one. Reading the local file with another
@@ -56,9 +71,14 @@ export function isSameShape(one: DatasetSchema, other: DatasetSchema): boolean {
  * a charge.
  */
 export function schemaMismatch({ data }: Specification, { description }: OwnRecords): Unfit | undefined {
-	if (equalBytes(comparable(data.description), comparable(description))) return undefined;
+	const expected = data.description && registeredSchemaOf(data.description);
+	if (isSameValue(expected, description)) return undefined;
+	const differences = expected === undefined ? [] : schemaDifferences(expected, description);
+	const more = differences.length - MAX_NAMED_DIFFERENCES;
+	const named = [...differences.slice(0, MAX_NAMED_DIFFERENCES), ...(more > 0 ? [`${more} more`] : [])];
+	const where = named.length === 0 ? "" : ` (it differs in ${named.join(", ")})`;
 	return {
 		code: "policy.other_description",
-		reason: `dataset ${data.set} is registered here with a different schema than the job's; agree on one schema`,
+		reason: `dataset ${data.set} is registered here with a different schema than the job's${where}; agree on one schema`,
 	};
 }

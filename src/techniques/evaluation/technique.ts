@@ -8,6 +8,7 @@ import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../crypto/primitives/identity.ts";
+import { describedColumns } from "../../data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import {
 	aggregated,
@@ -168,14 +169,14 @@ function tallyShape({ data, evaluation: { by, sites, against } }: ResolvedEvalua
 }
 
 function unfitRecords(
-	{ evaluation }: EvaluationJob,
-	{ description, columns = [], heldOutRows }: OwnRecords,
+	{ data: { description }, evaluation }: ResolvedEvaluationJob,
+	{ columns = [], heldOutRows }: OwnRecords,
 ): Unfit | undefined {
 	const key = "evaluation.maximumRecordsPerSite (--maximum-records)";
 	const tooMany = aboveStatedCap(key, evaluation.maximumRecordsPerSite, heldOutRows);
 	if (tooMany !== undefined) return tooMany;
 	try {
-		if (evaluation.by !== undefined) checkedGroups(evaluation.by, { description, columns });
+		if (evaluation.by !== undefined) checkedGroups(evaluation.by, describedColumns(description, columns));
 		return undefined;
 	} catch (error) {
 		if (error instanceof AlthingError) return { code: error.code, reason: error.message };

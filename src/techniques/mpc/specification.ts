@@ -1,9 +1,11 @@
 /** The job file of a `secure_mpc` job, for secret sharing and for garbled circuits. */
+
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../crypto/primitives/identity.ts";
+import { derivationKeysIn } from "../../data/derivation/keys.ts";
 import { keysSchema } from "../../data/keys/keyForms.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
@@ -166,6 +168,10 @@ export function requireConsistent(spec: MpcJob, where: string): MpcJob {
 	if (spec.data.description !== undefined)
 		refuse(
 			"data.description cannot be combined with data.records, because each organization has its own schema. Leave it out",
+		);
+	for (const key of Object.keys(derivationKeysIn(spec.data) ?? {}))
+		refuse(
+			`data.${key} cannot be combined with data.records, because each organization has its own schema. Leave it out`,
 		);
 	if (conditions.length > 0)
 		refuse(

@@ -43,7 +43,9 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 	schema: mpcJobSchema as never,
 	validated: requireConsistent,
 	resolved: (spec, own) =>
-		spec.data.records === undefined ? described(spec, own) : (spec as ResolvedMpcJob),
+		spec.data.records === undefined
+			? described(spec, own, readsAllFeatures(spec) ? "model" : "statistics")
+			: (spec as ResolvedMpcJob),
 	hash: mpcJobHash,
 	traits: (spec) => {
 		const { privacy, program, data } = spec;

@@ -59,7 +59,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 	schema: queryJobSchema,
 	validated: (spec, where) => unlessContradicted(spec, queryContradiction(spec.query), where),
 	resolved: (spec, own) => {
-		const resolved = described(spec, own);
+		const resolved = described(spec, own, "statistics");
 		requireAnswerable(resolved.query, resolved.data.description);
 		return resolved;
 	},

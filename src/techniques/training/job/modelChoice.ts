@@ -182,7 +182,7 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 	};
 	if (description.label.kind === "none")
 		refuse(
-			"its records have no label. To train with another organization's labels, use technique vertical_learning.",
+			"its records have no label. Choose a column with data.label. To train with another organization's labels, use technique vertical_learning.",
 		);
 	if ("inputShape" in choice && choice.inputShape !== undefined) {
 		const values = choice.inputShape.reduce((product, length) => product * length, 1);

@@ -44,7 +44,8 @@ const MAX_COLUMNS = 10_000;
 export function tableOf(spec: ResolvedTreeJob): Table {
 	const { model, privacy } = spec;
 	const { features, label } = spec.data.description;
-	if (label.kind === "none") throw mismatch("the schema has no label to learn");
+	if (label.kind === "none")
+		throw mismatch("the schema has no label to learn; choose a column with data.label");
 	if ("heldBy" in features) throw mismatch("the node must read the columns itself, but a trainer holds them");
 	if (("count" in features ? features.count : features.columns.length) > MAX_COLUMNS)
 		throw mismatch(`it supports at most ${MAX_COLUMNS} columns; list fewer in the schema`);

@@ -1,0 +1,43 @@
+/** Opens and sizes a registered dataset for a schema that may select a cohort. */
+import type { RecordSource } from "../../../src/data/columns.ts";
+import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
+import { neededFor } from "../../../src/data/split/split.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import { openLocation } from "../sources/openLocation.ts";
+import type { RegisteredStream } from "./streamTasks.ts";
+
+/**
+ * Opens a dataset for a pass over its training or test set.
+ * @throws AlthingError `data.*`
+ */
+export function openWithSplit(set: RegisteredStream): Promise<RecordSource> {
+	const { location, description, settings, split: kind, splitKey: key } = set;
+	const { trainingRows, heldOutRows } = set.registered ?? set;
+	const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION, rows: trainingRows + heldOutRows };
+	return openLocation(location, description, settings, { ...neededFor(kind), split });
+}
+
+/** Runs one pass on {@link openWithSplit}'s source, and closes it. */
+export async function readingWithSplit<T>(
+	set: RegisteredStream,
+	read: (source: RecordSource) => Promise<T>,
+): Promise<T> {
+	const source = await openWithSplit(set);
+	try {
+		return await read(source);
+	} finally {
+		await source.close();
+	}
+}
+
+/**
+ * Replaces a dataset's row counts with those of its cohort, which takes one pass. Without a derivation, it returns
+ * the set itself.
+ * @throws AlthingError `data.*`
+ */
+export async function withCohortSizes(set: RegisteredStream, signal: AbortSignal): Promise<RegisteredStream> {
+	if (set.description.derivation === undefined) return set;
+	const { trainingRows, heldOutRows } = set;
+	const sizes = await readingWithSplit(set, (source) => cohortSizes(source, signal));
+	return { ...set, ...sizes, registered: { trainingRows, heldOutRows } };
+}

@@ -1,0 +1,32 @@
+/** Applies the charter's minimum number of records to the cohort of a job without differential privacy. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { Charter } from "../../../protocols/federation/index.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { Datasets } from "../../data/datasets.ts";
+
+/**
+ * Call it only after approval, because the outcome is exact: a refusal of the proposal would answer a question about
+ * the cohort for free. A differentially private job is never checked, since its cohort's size must not show.
+ * @throws AlthingError `policy.few_records`, `data.*`
+ */
+export async function requireCohortSize(
+	{
+		spec,
+		charter,
+		self,
+	}: { readonly spec: ResolvedSpecification; readonly charter: Charter; readonly self: PeerId },
+	datasets: Pick<Datasets, "source" | "streams">,
+): Promise<void> {
+	const { set, description } = spec.data;
+	const { minimumRecords } = charter.rules.dataRequirements;
+	if (description?.derivation === undefined || minimumRecords === 0) return;
+	const { promise, bringsRecords } = traitsOf(spec);
+	if (promise !== undefined || bringsRecords?.(self) === false) return;
+	if (await datasets.streams.reaches(datasets.source(set, description), minimumRecords)) return;
+	throw new AlthingError(
+		"policy.few_records",
+		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here. Widen the cohort, or use differential privacy.`,
+	);
+}
