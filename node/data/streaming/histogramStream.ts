@@ -86,7 +86,9 @@ function plannedRounds(job: JobRecords, { spec, encoder, person }: Table): Plann
 	} as const;
 	const here = {
 		features: encoder.width,
-		trainingRows: person ? personsOf(job.records).training : job.records.trainingRows,
+		trainingRows: person
+			? personsOf(job.records).training
+			: (job.records.registered ?? job.records).trainingRows,
 		memoryMiB: job.batchMemoryMiB,
 	};
 	try {
