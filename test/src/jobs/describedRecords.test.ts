@@ -25,7 +25,7 @@ data:
   features: [age, sex, bmi]
 `;
 const NOISE = "privacy: { mechanism: distributed_gaussian, epsilon: 2, delta: 1e-6 }";
-const MEAN = "program: { name: mean, columns: [{ column: bmi, bounds: [10, 70] }] }";
+const MEAN = "program: { name: mean, column: bmi, bounds: [10, 70] }";
 const JOBS = {
 	network: `technique: federated_learning
 model: { kind: logistic_regression }
