@@ -20,8 +20,8 @@ import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { slackEpsilon } from "../../../privacy/slack.ts";
-import { releaseEvent, type SitesChoice, sitesOf } from "../plan/noise/severalSites.ts";
 import { LOSS_BOUND, metricsOf, type RoundMetrics } from "./metrics.ts";
+import { releaseEvent, type SitesChoice, sitesOf } from "./severalSites.ts";
 
 const SUMS = 3;
 /** The vector is [ three fine sums | the same three on the coarse grid ]. */

@@ -13,13 +13,13 @@ import { DELTA_RESERVE, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../../priv
 import { ROUNDING_TAIL } from "../../../privacy/stochasticRounding.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { finalCharges } from "../evaluation/finalEvaluation.ts";
+import { releaseEvent, sitesOf } from "../evaluation/severalSites.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { levelOf } from "../job/noiseSchedule.ts";
 import { recordRate } from "../job/privacyChoice.ts";
 import { usesAllRecords } from "../job/statisticsChoice.ts";
 import { validatesInputs } from "../robustness/robustnessChoice.ts";
 import { REPORTED_INTEGERS, type ReportPlan, reportEvent } from "./lossReports.ts";
-import { releaseEvent, sitesOf } from "./noise/severalSites.ts";
 import { PROOF_TAIL } from "./noise/sharedNoiseBound.ts";
 import { evaluatesCurve } from "./plan.ts";
 import { SAMPLE_TAIL } from "./recordReach.ts";

@@ -13,8 +13,8 @@ import type { PrivacyEvent } from "../../../privacy/accounting/events.ts";
 import { sigmaFor } from "../../../privacy/integerNoise.ts";
 import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
 import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
+import { calibrateEvaluations, releaseEvent, type SitesChoice, sitesOf } from "../evaluation/severalSites.ts";
 import { NO_IDEA } from "../selection/history.ts";
-import { calibrateEvaluations, releaseEvent, type SitesChoice, sitesOf } from "./noise/severalSites.ts";
 
 interface ReportingJob {
 	readonly selection?: SelectionChoice | undefined;

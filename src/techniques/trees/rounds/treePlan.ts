@@ -24,6 +24,12 @@ import {
 	finalCharges,
 	planFinalEvaluation,
 } from "../../training/evaluation/finalEvaluation.ts";
+import {
+	calibrateEvaluations,
+	calibrateSteps,
+	releaseEvent,
+	sitesOf,
+} from "../../training/evaluation/severalSites.ts";
 import { reportCharges } from "../../training/plan/charges.ts";
 import {
 	planReports,
@@ -31,12 +37,6 @@ import {
 	reportEvent,
 	SHARED_EVALUATION,
 } from "../../training/plan/lossReports.ts";
-import {
-	calibrateEvaluations,
-	calibrateSteps,
-	releaseEvent,
-	sitesOf,
-} from "../../training/plan/noise/severalSites.ts";
 import { maxSampleSize } from "../../training/plan/recordReach.ts";
 import { tableOf } from "../job/table.ts";
 import type { ResolvedTreeJob } from "../job/treeJob.ts";

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { simulatedJob } from "../../../../src/analysis/simulation/simulatedJob.ts";
 import { composed, gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
 import { pldEpsilon } from "../../../../src/privacy/accounting/pld/index.ts";
+import type { JobSpec } from "../../../../src/techniques/training/job/jobSchema.ts";
 import { roundsAPass, streamedWork } from "../../../../src/techniques/training/local/streamedRound.ts";
 import { totalCharges, trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
 import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
@@ -80,7 +81,7 @@ describe("accounting", { tags: ["slow"] }, () => {
 	])(
 		"at three sites spends epsilon on training and evaluation together, with %s",
 		(_, privacy, overrides) => {
-			const { selection, ...rest } = overrides as { selection?: never };
+			const { selection, ...rest } = overrides as Partial<Pick<JobSpec, "selection">>;
 			const spec = {
 				...visitsJob({ ...privacy, sitesPerPerson: 3 }, { training: steps, ...rest }),
 				...(selection && { selection }),

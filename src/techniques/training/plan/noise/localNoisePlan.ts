@@ -7,12 +7,12 @@ import { sigmaFor } from "../../../../privacy/integerNoise.ts";
 import { largestNoiseMultiplier } from "../../../../privacy/noiseShares.ts";
 import { MAX_SIGMA } from "../../../../privacy/samplers/tableGaussian.ts";
 import { divideEvaluationBudget, releasesEvaluations } from "../../evaluation/evaluationBudget.ts";
+import { calibrateEvaluations, calibrateSteps } from "../../evaluation/severalSites.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import type { PrivacyChoice } from "../../job/privacyChoice.ts";
 import { reachOfRecord } from "../recordReach.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
 import { METRICS, type PlanOutline, plannedEvaluations } from "../trainingPlan.ts";
-import { calibrateEvaluations, calibrateSteps } from "./severalSites.ts";
 import { FINE_GRID, withLocalEncoding } from "./unprotectedPlan.ts";
 
 /** More steps would make a round impractically long. */

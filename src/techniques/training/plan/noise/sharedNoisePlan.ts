@@ -17,6 +17,13 @@ import {
 	type EvaluationBudget,
 	releasesEvaluations,
 } from "../../evaluation/evaluationBudget.ts";
+import {
+	calibrateEvaluations,
+	calibrateSteps,
+	calibrateTraining,
+	releaseEvent,
+	sitesOf,
+} from "../../evaluation/severalSites.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import { levelOf, type ScheduledLevel, scheduledLevels } from "../../job/noiseSchedule.ts";
 import type { SharedNoise } from "../../job/privacyChoice.ts";
@@ -26,13 +33,6 @@ import { SHARED_EVALUATION } from "../lossReports.ts";
 import { reachOfRecord, SAMPLE_TAIL } from "../recordReach.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
 import { laidOut, type PlanOutline, plannedEvaluations, type RoundNoise } from "../trainingPlan.ts";
-import {
-	calibrateEvaluations,
-	calibrateSteps,
-	calibrateTraining,
-	releaseEvent,
-	sitesOf,
-} from "./severalSites.ts";
 
 /**
  * With `unit: client`, the evaluation's noise multiplier over the update's. Both spend the same
