@@ -21,6 +21,8 @@ export const queryMethods = [
 			"policy.epsilon",
 			"policy.many_records",
 			"budget.exceeded",
+			"budget.unit",
+			"policy.unit",
 		],
 		// The budget is charged before the records are read, so a timeout would waste the charge.
 		timeoutMs: 86_400_000,
@@ -41,6 +43,8 @@ export const queryMethods = [
 			"query.bad_domain",
 			"policy.epsilon",
 			"budget.exceeded",
+			"budget.unit",
+			"policy.unit",
 		],
 		// The budget is charged before the records are read, so a timeout would waste the charge.
 		timeoutMs: 86_400_000,

@@ -39,6 +39,8 @@ export const trainMethods = [
 			"policy.delta",
 			"policy.memory",
 			"budget.exceeded",
+			"budget.unit",
+			"policy.unit",
 		],
 		timeoutMs: 120_000,
 		handler: async (context, params) => {
@@ -52,7 +54,7 @@ export const trainMethods = [
 		roles: [],
 		params: trainChargeRequest,
 		result: z.object({}),
-		errors: ["data.not_found", "data.changed", "budget.exceeded"],
+		errors: ["data.not_found", "data.changed", "budget.exceeded", "budget.unit", "policy.unit"],
 		handler: async (context, params) => {
 			await context.services.train.charge(params, context.caller.tokenName);
 			return {};

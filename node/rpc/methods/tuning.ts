@@ -18,6 +18,8 @@ export const tuningMethods = [
 			"tuning.unreachable_target",
 			"data.not_found",
 			"budget.exceeded",
+			"budget.unit",
+			"policy.unit",
 		],
 		handler: (context, params) => context.services.tuning.start(params, context),
 	}),

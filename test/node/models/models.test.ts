@@ -181,6 +181,7 @@ describe("recording", () => {
 			job: jobId,
 			name: "count-beans",
 			round: 4,
+			unit: "record",
 			parameterCount: 9,
 			hash: toHex(parametersHash(model, initialParameters(model, new Uint8Array(32).fill(3)))),
 			createdAt: "2026-01-01T00:00:00.003Z",

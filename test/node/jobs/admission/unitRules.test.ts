@@ -6,9 +6,13 @@ import { cardFacts } from "../../../../node/models/card.ts";
 import type { LoadedModel } from "../../../../node/models/recordedModels.ts";
 import { rulesSchema } from "../../../../protocols/federation/index.ts";
 import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
+import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { unitRefusalByPolicy } from "../../../../src/jobs/keys/unitRules.ts";
 import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import { excessNotice } from "../../../../src/privacy/budget/excess.ts";
 import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
+import { tightAnswer } from "../../../../src/privacy/budget/statement.ts";
+import { planJob } from "../../../src/catalog/jobPlan.ts";
 import { charter, judge, keys, spec } from "../judging.ts";
 
 type Job = ReturnType<typeof spec>;
@@ -83,9 +87,10 @@ describe("a rule that requires the person", () => {
 	});
 });
 
-it("an account for persons refuses a job per record before approval", () => {
+const stamp = { at: "2026-01-02T03:04:05.000Z", by: "test" };
+
+function personLedger(): BudgetLedger {
 	const ledger = new BudgetLedger();
-	const stamp = { at: "2026-01-02T03:04:05.000Z", by: "test" };
 	const rules = {
 		epsilonLimit: 9,
 		deltaLimit: 1e-5,
@@ -94,6 +99,11 @@ it("an account for persons refuses a job per record before approval", () => {
 	} as const;
 	ledger.prepareChange({ type: "open", account: "visits", kind: "dataset", ...rules }, stamp);
 	ledger.prepareChange({ type: "unit", account: "visits", unit: "person" }, stamp);
+	return ledger;
+}
+
+it("an account for persons refuses a job per record before approval", () => {
+	const ledger = personLedger();
 	const asked = (protects: Parameters<typeof costsOf>[1]) => ({
 		...{ dataset: "visits", jobId: "job", analyst: keys[0]!.peer, at: stamp.at },
 		costs: costsOf({ total: [{ partition: "train", event: gaussian(3) }] }, protects),
@@ -102,6 +112,24 @@ it("an account for persons refuses a job per record before approval", () => {
 	expect(refusalByBudget(ledger, asked({}))?.code).toBe("budget.unit");
 	expect([person, client].map((job) => refusalByBudget(ledger, job))).toEqual([undefined, undefined]);
 	expect([person, client].map((job) => outlookOf(ledger, job)?.unit)).toEqual(["person", "mixed"]);
+});
+
+it("training and evaluation together cost the stated epsilon at several organizations", {
+	tags: "slow",
+}, () => {
+	const job = perPerson(2);
+	const costs = costsOf(planJob(job, submitting(job)()), traitsOf(job).promise);
+	const ledger = personLedger();
+	const charge = { dataset: "visits", jobId: "job", round: 0, attempt: 0 };
+	ledger.prepareCharges(
+		costs.map((cost) => ({ ...charge, ...cost, chargeId: cost.partition })),
+		stamp,
+	);
+	for (const query of ledger.jobQueries("visits", "job", 1e-6)) ledger.learn(query, tightAnswer(query));
+	const { train, heldOut } = ledger.jobSpent("visits", "job", 1e-6);
+	expect(train).toEqual(heldOut);
+	expect(excessNotice(train.epsilon, 4)).toBeUndefined();
+	expect(train.epsilon).toBeGreaterThan(3.5);
 });
 
 describe("the unit and its assumption", () => {
