@@ -104,3 +104,13 @@ it("makes the person the unit of every query on a dataset that names one", () =>
 	);
 	expect(promises.map((promise) => promise?.person?.rowsPerPerson)).toEqual([4, 4, 4, 1, 1]);
 });
+
+it("suggests a batch from the number of persons, whatever the number of rows", () => {
+	const records = { ...STAYS, person: "patient" };
+	const [few, many] = [500, 90_000].map((rows) => {
+		const dataset = { name: "stays", rows, persons: 500, columns: [], records };
+		return formOf({ dataset, datasets: ["stays"], members: 3 }, {}).file;
+	});
+	expect(many).toBe(few);
+	expect(parse(few!)).toMatchObject({ training: { expectedBatch: 600 }, privacy: { unit: "person" } });
+});

@@ -22,6 +22,9 @@ const LABELS = {
 	accuracyLost: "accuracy lost against it",
 } as const;
 
+const SHARED_PERSONS =
+	"The intervals treat a person at several participants as several persons, so they can understate the sampling error.";
+
 type Name = keyof typeof LABELS;
 type Metric = { readonly value: number; readonly interval: readonly number[] };
 type Metrics = { readonly [One in Name]?: Metric | undefined };
@@ -91,6 +94,7 @@ function federatedResult(answer: NoisedMetrics, { contributors, nameOf }: JobOut
 				: [
 						`Each person counts once, with the mean of their rows, or of ${person.rowsPerPerson} drawn at random if they have more.`,
 						personUnitText(person),
+						...(person.sitesPerPerson > 1 ? [SHARED_PERSONS] : []),
 					]),
 		],
 		details: answerDetails(answer),

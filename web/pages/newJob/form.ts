@@ -8,7 +8,7 @@ import type { ResultOf } from "../../rpc/types.ts";
 import { type FormField, jobFile } from "./jobFile.ts";
 
 export interface Surroundings {
-	readonly dataset: Pick<ResultOf<"data.show">, "name" | "rows" | "columns" | "records">;
+	readonly dataset: Pick<ResultOf<"data.show">, "name" | "rows" | "persons" | "columns" | "records">;
 	/** The names of all registered datasets. */
 	readonly datasets: readonly string[];
 	/** The number of federation members; 1 without a federation. */
@@ -96,8 +96,11 @@ export function withTyped(typed: Typed, key: string, text: string): Typed {
 	return { ...(key === "data.set" || key.endsWith(".column") ? others : typed), [key]: text };
 }
 
-function askTraining(form: Form, { records, rows }: Surroundings["dataset"], sites: number): void {
-	const { label, features } = records as DatasetSchema;
+function askTraining(form: Form, dataset: Surroundings["dataset"], sites: number): void {
+	const { label, features, person } = dataset.records as DatasetSchema;
+	const counted = person === undefined ? "record" : "person";
+	// One person can change the number of rows by any amount, so it must not reach the job file.
+	const size = dataset.persons ?? dataset.rows;
 	const classes = label.kind === "class" ? label.classes.length : 0;
 	const linear = `${classes === 0 ? "linear" : classes === 2 ? "logistic" : "softmax"}_regression`;
 	form.group("Training");
@@ -127,27 +130,33 @@ function askTraining(form: Form, { records, rows }: Surroundings["dataset"], sit
 		isTrees ? 10 : 5,
 		"In rounds. Frequent evaluation is noisier.",
 	);
-	askPrivacy(form, "privacy", (records as DatasetSchema).person !== undefined);
+	askPrivacy(form, "privacy", person !== undefined);
 	form.fixed["privacy.mechanism"] = "distributed_gaussian";
 	if (isTrees) return;
-	form.ask("number", "privacy.clippingNorm", "Clipping norm", 1, "Maximum norm of each record's gradient.");
+	form.ask(
+		"number",
+		"privacy.clippingNorm",
+		"Clipping norm",
+		1,
+		`Maximum norm of each ${counted}'s gradient.`,
+	);
 	const rate = form.ask(
 		"number",
 		"privacy.samplingRate",
 		"Sampling rate",
 		0.5,
-		"Fraction of records used per round.",
+		`Fraction of ${counted}s used per round.`,
 	);
 	// Round the count, because every member reads the job file and an administrator's page knows the exact
 	// number of records.
-	const unit = 10 ** Math.max(1, String(rows).length - 1);
-	const batch = Math.round(Number(rate) * TRAINING_SHARE * sites * Math.ceil(rows / unit) * unit);
+	const unit = 10 ** Math.max(1, String(size).length - 1);
+	const batch = Math.round(Number(rate) * TRAINING_SHARE * sites * Math.ceil(size / unit) * unit);
 	form.ask(
 		"number",
 		"training.expectedBatch",
 		"Expected batch",
 		batch > 0 ? batch : 1,
-		"Approximate records per round across all participants. Visible to every member.",
+		`Approximate ${counted}s per round across all participants. Visible to every member.`,
 	);
 }
 

@@ -104,11 +104,11 @@ describe("an evaluation per person", () => {
 			const { plan, vectorOf } = planned(privacy);
 			const few = privacy.rowsPerPerson === undefined ? others : others.map((rows) => rows.slice(0, 1));
 			const without = await vectorOf(few);
-			for (const extreme of [rowsOf(1000, () => [1e30, "a"]), rowsOf(1000, (i) => [i % 101, "ab"[i % 2]!])]) {
+			for (const extreme of [rowsOf(1000, () => [100, "a"]), rowsOf(1000, (i) => [i % 101, "ab"[i % 2]!])]) {
 				const added = await vectorOf([...few, extreme]);
 				const moved = Math.hypot(...added.map((value, i) => value - without[i]!)) / plan.encoding.sensitivity;
 				expect(moved).toBeLessThanOrEqual(1);
-				expect(moved).toBeGreaterThan(extreme[0]!.age > 100 ? 0.9 : 0.2);
+				expect(moved).toBeGreaterThan(extreme[0]!.age === 100 ? 0.9 : 0.2);
 			}
 		}
 	});
