@@ -2,8 +2,10 @@ import { expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
 import { declaredSize, largestDeclared, outgrown } from "../../../../node/jobs/admission/declaredSize.ts";
 import { signResponse, verifyResponse } from "../../../../protocols/agreement/messages.ts";
+import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { disclosureOf, techniqueOf } from "../../../../src/catalog/techniques.ts";
+import { catalog } from "../../../../src/data/catalog.ts";
 import { planJob } from "../../../src/catalog/jobPlan.ts";
 
 const key = signingKeyFromSeed(generateIdentitySeed());
@@ -26,6 +28,23 @@ it("declares a size only for a job without a stated cap, whose disclosure statem
 	expect(declaredSize(stated, sizes, key.peer)).toBeUndefined();
 	expect(JSON.stringify(disclosureOf(countJob()))).toContain("acceptance declares");
 	expect(JSON.stringify(disclosureOf(stated))).not.toContain("acceptance declares");
+});
+
+it("declares persons for a job with DP, and rows only for one that discloses them", () => {
+	const data = { set: "visits", description: { ...catalog.get("breast-cancer")!.description, person: "id" } };
+	const job = (keys: object) => resolveSpecification(checkAnyJob({ name: "job", data, ...keys }));
+	const privacy = { epsilon: 1, delta: 1e-6, unit: "person" };
+	const noised = job({ technique: "query", query: { kind: "count", privacy } });
+	const program = { name: "sum", column: "concavity_mean", bounds: [0, 1] };
+	const exact = job({ technique: "secure_mpc", program, privacy: { mechanism: "none" } });
+	const seen = [noised, exact].map((spec) => [
+		declaredSize(spec, { ...sizes, publicRows: 7000 }, key.peer),
+		stateDisclosure(spec, { nameOf: String }).items.find(({ id }) => id === "public_size")?.protectionText,
+	]);
+	expect(seen).toEqual([
+		[1000, expect.stringMatching(/count of persons$/)],
+		[7000, expect.stringMatching(/count of rows$/)],
+	]);
 });
 
 it("plans for the largest declared size, and ignores declarations where the cap is stated", () => {
