@@ -36,7 +36,12 @@ it("declares persons for a job with DP, and rows only for one that discloses the
 	const privacy = { epsilon: 1, delta: 1e-6, unit: "person" };
 	const noised = job({ technique: "query", query: { kind: "count", privacy } });
 	const program = { name: "sum", column: "concavity_mean", bounds: [0, 1] };
-	const exact = job({ technique: "secure_mpc", program, privacy: { mechanism: "none" } });
+	const exact = job({
+		technique: "secure_mpc",
+		protocol: "secret_sharing",
+		program,
+		privacy: { mechanism: "none" },
+	});
 	const seen = [noised, exact].map((spec) => [
 		declaredSize(spec, { ...sizes, publicRows: 7000 }, key.peer),
 		stateDisclosure(spec, { nameOf: String }).items.find(({ id }) => id === "public_size")?.protectionText,
