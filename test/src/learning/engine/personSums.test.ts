@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { takeRows } from "../../../../src/learning/batch.ts";
 import { type Clipping, equalLayerNorms } from "../../../../src/learning/clipping.ts";
 import { groupedChunkSize } from "../../../../src/learning/engine/chunkSizes.ts";
+import { createOnnxBackend } from "../../../../src/learning/engine/onnxBackend.ts";
 import { type Model, parameterCount, parameterLayout, parseModel } from "../../../../src/learning/model.ts";
 import {
 	type BackendName,
@@ -116,6 +117,41 @@ describe("a person's mean gradient is clipped once", { tags: ["slow"] }, () => {
 		const counts = [2, 1, 257, 33, 40, 2, 33, 1, 33, 35];
 		return expectReference(PERCEPTRON, counts, ["flat", "perLayer", "automatic"]);
 	});
+});
+
+test.each([
+	["dense, ghost norms", PERCEPTRON, 2],
+	["dense, formed gradients", PERCEPTRON, 33],
+	["convolution", LAYER_MODELS.groupNorm!, 3],
+	["embedding", LAYER_MODELS["embedding before a recurrent layer"]!, 3],
+])("a person's norm is bitwise independent of their place and of others: %s", async (_, model, rows) => {
+	const parameters = randomParameters(parameterCount(model), 1, 0.7);
+	const rowsPerExample = 2 ** Math.ceil(Math.log2(rows));
+	const size = groupedChunkSize(model, rowsPerExample)!;
+	const person = recordsFor(model, rows, 3);
+	const backend = createOnnxBackend(model);
+	const norms = new Set<number>();
+	for (let place = 0; place < 4; place++) {
+		const { features, labels } = recordsFor(model, size, 4 + place);
+		const at = place * rowsPerExample;
+		features
+			.fill(0, at * model.inputs, (at + rowsPerExample) * model.inputs)
+			.set(person.features, at * model.inputs);
+		labels.set(person.labels, at);
+		const weights = new Float32Array(size).fill(1 / rows).fill(0, at + rows, at + rowsPerExample);
+		const rest = { clippingNorms: Float32Array.of(1), dropoutMasks: [], parameters };
+		const { squaredNorms } = await backend.run("flat", {
+			size,
+			rowsPerExample,
+			features,
+			labels,
+			weights,
+			...rest,
+		});
+		norms.add(squaredNorms[place]!);
+	}
+	await backend.dispose();
+	expect([...norms]).toEqual([expect.toSatisfy((norm: number) => norm > 1e-6)]);
 });
 
 test("an embedding's example has at most as many tokens as the clipping margin covers", () => {
