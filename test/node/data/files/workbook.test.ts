@@ -143,6 +143,24 @@ it("lets texts alone decide the decimal mark, and keeps the values of stored num
 	expect(await valuesIn(codes, 1.234, 1.5, "7,8")).toEqual([1, 0, 2]);
 });
 
+it("finds the same person in a number and in its text", async () => {
+	const text = (cell: string) => `<c t="inlineStr"><is><t>${cell}</t></is></c>`;
+	const ids = [
+		"<c><v>17.0</v></c>",
+		"<c><v>1.23456789012345E+14</v></c>",
+		text("017"),
+		text("123456789012345"),
+	];
+	const rows = ids.map((id, age) => `<row>${id}<c><v>${age}</v></c></row>`);
+	const path = saved(workbook(`<row>${text("id")}${text("age")}</row>${rows.join("")}`));
+	const { features, personStarts } = await recordsIn(
+		unread(path),
+		schemaOf({ age: NUMBER }, { person: "id" }),
+	);
+	expect([...features]).toEqual([0, 2, 1, 3]);
+	expect([...personStarts!]).toEqual([0, 2, 4]);
+});
+
 it("reports Excel's row number below a cell with line breaks", async () => {
 	await expect(
 		surveyed(unread(column("1\n\n", 2, "many")), schemaOf({ name: NUMBER })),
