@@ -2,7 +2,9 @@
  * Privacy planning and empirical auditing for the RPC API. Inputs come from the ledger, and a worker thread
  * does the computation. Nothing here charges a budget.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { roundEvent } from "../../../src/privacy/accounting/calibration.ts";
 import { selfComposed } from "../../../src/privacy/accounting/events.ts";
 import { periodEndsAt } from "../../../src/privacy/budget/account.ts";
@@ -31,7 +33,7 @@ export interface PrivacyParts {
 	readonly datasets: {
 		get(name: string): RegisteredDataset | undefined;
 		/** Returns the records of an in-memory dataset. */
-		parts(name: string): Promise<LocalData>;
+		parts(name: string, description?: DatasetSchema): Promise<LocalData>;
 	};
 	readonly engine: { readonly backend: "onnx" | "tfjs"; readonly threads: number };
 	readonly nowMs: () => number;

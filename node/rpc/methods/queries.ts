@@ -1,15 +1,17 @@
 /** The `query.*` methods: local queries. A federated query runs as a job. */
 import { z } from "zod";
 import { jsonObject, shortName } from "../../api/common.ts";
-import { localAnswer, localRelease } from "../../api/data/queries.ts";
+import { cohortParams, localAnswer, localRelease } from "../../api/data/queries.ts";
 import { defineMethod } from "../registry.ts";
+
+const COHORT_ERRORS = ["data.bad_derivation", "expression.invalid", "expression.too_large"] as const;
 
 export const queryMethods = [
 	defineMethod({
 		name: "query.ask",
 		summary: "Run a differentially private query on a local dataset, and charge its budget",
 		roles: ["data_scientist"],
-		params: z.strictObject({ dataset: shortName, query: jsonObject }),
+		params: z.strictObject({ dataset: shortName, query: jsonObject, ...cohortParams }),
 		result: localAnswer,
 		errors: [
 			"data.not_found",
@@ -18,6 +20,7 @@ export const queryMethods = [
 			"query.not_numeric",
 			"query.not_categorical",
 			"query.delta_too_small",
+			...COHORT_ERRORS,
 			"policy.epsilon",
 			"policy.many_records",
 			"budget.exceeded",
@@ -32,7 +35,7 @@ export const queryMethods = [
 		name: "query.release",
 		summary: "Answer several queries on a local dataset with the exponential mechanism",
 		roles: ["data_scientist"],
-		params: z.strictObject({ dataset: shortName, release: jsonObject }),
+		params: z.strictObject({ dataset: shortName, release: jsonObject, ...cohortParams }),
 		result: localRelease,
 		errors: [
 			"data.not_found",
@@ -41,6 +44,7 @@ export const queryMethods = [
 			"query.not_numeric",
 			"query.not_categorical",
 			"query.bad_domain",
+			...COHORT_ERRORS,
 			"policy.epsilon",
 			"budget.exceeded",
 			"budget.unit",

@@ -163,7 +163,7 @@ function listedFeatures(
 	label: DatasetSchema["label"],
 ): FeatureColumn[] {
 	const features = new Set<FeatureColumn>();
-	for (const column of names.values().map((name) => named(columns, name, "features"))) {
+	for (const column of names.map((name) => named(columns, name, "features"))) {
 		if (features.has(column))
 			throw invalidDerivation("features", `${column.name} is listed twice. List it once.`);
 		if (column.name === labelName({ label }))

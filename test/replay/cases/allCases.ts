@@ -1,6 +1,7 @@
 import type { Case } from "./case.ts";
+import { cohortCases } from "./cohorts.ts";
 import { modeCases } from "./modes.ts";
 import { shippedJobCases } from "./shippedJobs.ts";
 import { trainCases } from "./train.ts";
 
-export const ALL_CASES: readonly Case[] = [...shippedJobCases, ...modeCases, ...trainCases];
+export const ALL_CASES: readonly Case[] = [...shippedJobCases, ...modeCases, ...cohortCases, ...trainCases];
