@@ -31,6 +31,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"node/rpc/eventStreamReader.ts",
 	"src/jobs/results/presentation.ts",
 	"src/jobs/results/digits.ts",
+	"src/privacy/budget/unitText.ts",
 	"src/techniques/training/evaluation/metricText.ts",
 ];
 export const WEB_PACKAGES = /^(?:preact(?:\/hooks)?|@preact\/signals|uplot)$/;
