@@ -20,7 +20,7 @@ import { EXIT } from "../node/lifecycle/exitCodes.ts";
 import { methods } from "../node/rpc/methods/index.ts";
 import { rulesSchema } from "../protocols/federation/charter/rules.ts";
 import { parseAnyJob, resolveSpecification, specificationHash } from "../src/catalog/specification.ts";
-import { datasetSchemaShape } from "../src/data/schema.ts";
+import { registeredSchemaShape } from "../src/data/schema.ts";
 import { evaluationJobSchema } from "../src/techniques/evaluation/technique.ts";
 import { queryJobSchema } from "../src/techniques/queries/queryJob.ts";
 import { queryReleaseSchema } from "../src/techniques/queries/release.ts";
@@ -41,7 +41,7 @@ export const writtenFiles = {
 	"vertical_learning job": verticalJobSchema,
 	"job for tables": treeJobSchema,
 	"vertical trees job": verticalTreesSchema,
-	"data description": datasetSchemaShape,
+	"data description": registeredSchemaShape,
 	"federation rules": rulesSchema,
 	questions: queryReleaseSchema,
 	tuning: tuningSchema,

@@ -29,6 +29,7 @@ const AREAS: Readonly<Record<string, string>> = {
 	encoding: "Canonical encoding of signed and stored data.",
 	encryption: "Homomorphic encryption.",
 	evaluation: "Model evaluation.",
+	expression: "Expressions that select a cohort or derive a column.",
 	federation: "Membership, tickets and the charter.",
 	gossip: "Gossip training.",
 	health: "The listener for health checks and metrics.",

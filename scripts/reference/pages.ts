@@ -6,7 +6,7 @@ import { rulesSchema } from "../../protocols/federation/charter/rules.ts";
 import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import { CONTROLS } from "../../src/compliance/catalogs/catalog.ts";
 import { CHECKS, type CheckId } from "../../src/compliance/checks/allChecks.ts";
-import { datasetSchemaShape } from "../../src/data/schema.ts";
+import { registeredSchemaShape } from "../../src/data/schema.ts";
 import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
 import { tuningSchema } from "../../src/techniques/training/tuning.ts";
 import { itemRows, jobRows } from "../disclosureTables.ts";
@@ -58,7 +58,7 @@ export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
 	},
 	"docs/reference/error-codes.md": { codes: errorSections },
 	"docs/reference/file-keys.md": {
-		schema: keysOf(datasetSchemaShape),
+		schema: keysOf(registeredSchemaShape),
 		rules: keysOf(rulesSchema),
 		release: keysOf(queryReleaseSchema),
 		tuning: keysOf(tuningSchema),
