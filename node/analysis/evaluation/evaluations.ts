@@ -9,6 +9,7 @@ import {
 	describedColumns,
 	effectiveSchema,
 } from "../../../src/data/derivation/effectiveSchema.ts";
+import { evaluationKeys } from "../../../src/data/derivation/narrowing.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
@@ -93,7 +94,7 @@ export class Evaluations implements EvaluationService {
 				spec: {
 					name,
 					technique: "query",
-					data: { set: dataset },
+					data: { set: dataset, ...derivationKeysOf(description) },
 					model: { kind: "trained", ...model },
 					evaluation,
 				},
@@ -102,7 +103,7 @@ export class Evaluations implements EvaluationService {
 		);
 	}
 
-	async #resolved({ job, against, dataset, by }: LocalEvaluationRequest) {
+	async #resolved({ job, against, dataset, where, by }: LocalEvaluationRequest) {
 		const { models, datasets } = this.#parts;
 		const measured = await models.find(job);
 		const reference = against === undefined ? undefined : await models.find(against);
@@ -116,7 +117,7 @@ export class Evaluations implements EvaluationService {
 		}
 		const description = effectiveSchema(
 			set.description,
-			derivationKeysOf(measured.spec.data.description),
+			evaluationKeys(measured.spec.data.description, { where }),
 			"model",
 		);
 		requireSameRecords(measured, description);

@@ -45,10 +45,14 @@ export function completedJobs(
 
 /** @param training a job with coordinated rounds; gossip metrics are local to each node */
 export async function releasesOf(training: JobDetail, jobs: ReleasingJobs): Promise<Release[]> {
-	const { set } = (training.spec as unknown as Specification).data;
+	const { set, description } = (training.spec as unknown as Specification).data;
 	const evaluations = await completedJobs(
 		jobs,
-		(spec) => spec.data.set === set && traitsOf(spec).evaluates?.models[0]?.job === training.id,
+		(spec) =>
+			spec.data.set === set &&
+			traitsOf(spec).evaluates?.models[0]?.job === training.id &&
+			// An evaluation on a part of the cohort measures something else.
+			spec.data.description?.derivation?.where === description?.derivation?.where,
 	);
 	const releases: Release[] = evaluations.flatMap(({ id, answer }) => {
 		const measures = (answer as TestMetrics | undefined)?.measures;

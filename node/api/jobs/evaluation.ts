@@ -1,6 +1,7 @@
 /** Model evaluation, both local and federated. */
 
 import { z } from "zod";
+import { expressionKey } from "../../../src/data/derivation/keys.ts";
 import { statedRecordCap } from "../../../src/jobs/keys/recordCap.ts";
 import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
 import { evaluationPrivacySchema } from "../../../src/techniques/evaluation/request.ts";
@@ -19,6 +20,7 @@ const question = z.strictObject({
 		.describe(
 			"The groups to compare: a column with a public list of values, or a column with categories or bin edges",
 		),
+	where: expressionKey.optional().describe("An SQL condition that narrows the model's cohort"),
 	against: job.optional().describe("A job whose model to compare against"),
 });
 

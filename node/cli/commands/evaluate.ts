@@ -25,6 +25,7 @@ const LONGEST_PASS_MS = 3_600_000;
 interface EvaluateOptions extends BoundOptions {
 	readonly data?: string;
 	readonly by?: string;
+	readonly where?: string;
 	readonly against?: string;
 	readonly personal?: boolean;
 	readonly federation?: boolean;
@@ -47,6 +48,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				"--by <groups>",
 				"compare up to 64 groups: column, column=value,value,... or column:edge,edge,...",
 			)
+			.option("--where <condition>", "SQL condition that narrows the model's cohort")
 			.option("--against <job>", "report the difference from this job's model")
 			.addOption(
 				new Option("--personal", "evaluate this organization's personalized model").conflicts("federation"),
@@ -132,8 +134,8 @@ async function acrossFederation(session: Session, job: string, options: Evaluate
 	return exitCodes.ok;
 }
 
-async function questionOf(client: RpcClient, job: string, { data, by, against }: EvaluateOptions) {
-	const question = { job, dataset: data, against };
+async function questionOf(client: RpcClient, job: string, { data, by, where, against }: EvaluateOptions) {
+	const question = { job, dataset: data, where, against };
 	if (by === undefined || !/[=:]/.test(by)) return { ...question, by };
 	const holdsClasses = classColumnsOf(await modelSchema(client, job));
 	return { ...question, by: dimensionOf(by, holdsClasses) as LocalEvaluationRequest["by"] };
