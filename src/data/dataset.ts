@@ -21,6 +21,8 @@ export interface Dataset<Values extends Floats = Float32Array> {
 	 * `personStarts[p]` up to `personStarts[p + 1]`, at least one, and the last entry is `rows`.
 	 */
 	readonly personStarts?: Uint32Array;
+	/** The index that each row had before the rows were grouped by person. */
+	readonly sourceRows?: Int32Array;
 }
 
 /** Records in the codes of features/featureEncoder.ts, at the precision that statistics need. */
@@ -48,7 +50,7 @@ export function gather<Values extends Floats>(
 		features.set(dataset.features.subarray(index * width, (index + 1) * width), position * width);
 		labels[position] = dataset.labels[index]!;
 	}
-	const { keys, lots, personStarts: _, ...rest } = dataset;
+	const { keys, lots, personStarts: _starts, sourceRows: _rows, ...rest } = dataset;
 	return {
 		...rest,
 		features,

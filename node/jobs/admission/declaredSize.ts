@@ -3,7 +3,7 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobStart } from "../../../protocols/agreement/index.ts";
 import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { DECLARED_SIZE } from "../../../src/jobs/commonDisclosures.ts";
-import { publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
+import { publicRowsOf, publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../../src/jobs/ownRecords.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
@@ -12,8 +12,7 @@ type PublicSizes = Pick<OwnRecords, "trainingRows" | "heldOutRows" | "publicRows
 
 /** A job without DP uses all rows of each person, so it needs room for rows. Its disclosure statement says so. */
 function sizeFor(spec: Specification, dataset: PublicSizes): number {
-	const { publicRows = 0 } = dataset;
-	return Math.max(publicSizeOf(dataset), traitsOf(spec).promise === undefined ? publicRows : 0);
+	return traitsOf(spec).promise === undefined ? publicRowsOf(dataset) : publicSizeOf(dataset);
 }
 
 /**

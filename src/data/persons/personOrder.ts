@@ -33,7 +33,7 @@ export function groupedByPerson<Values extends Floats>(
 	allocate?: new (bytes: number) => ArrayBufferLike,
 ): Dataset<Values> {
 	const { order, personStarts } = personOrder(persons);
-	return { ...gather(dataset, order, allocate), personStarts };
+	return { ...gather(dataset, order, allocate), personStarts, sourceRows: order };
 }
 
 /** Numbers the persons with an open-addressing table that holds each person's first row. */

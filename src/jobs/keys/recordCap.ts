@@ -34,6 +34,11 @@ export function publicSizeOf(own: Pick<OwnRecords, "trainingRows" | "heldOutRows
 	return own.trainingRows + own.heldOutRows;
 }
 
+/** The public size for a job without DP, which uses all rows of each person. */
+export function publicRowsOf(own: Pick<OwnRecords, "trainingRows" | "heldOutRows" | "publicRows">): number {
+	return Math.max(publicSizeOf(own), own.publicRows ?? 0);
+}
+
 /**
  * The refusal of an organization whose public size exceeds a stated cap.
  * @param key names the cap as the user wrote it

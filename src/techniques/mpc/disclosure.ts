@@ -59,12 +59,20 @@ export function programItems(
 	revealed: readonly Revealed[],
 	assumes: readonly string[],
 ): DisclosedItem[] {
-	const outputs = spec.privacy.mechanism === "none" ? [...revealed, OTHERS_PART] : revealed;
+	const guarded = spec.data.description?.person === undefined ? revealed : revealed.map(countingPersons);
+	const outputs = spec.privacy.mechanism === "none" ? [...guarded, OTHERS_PART] : revealed;
 	return [
 		...outputItems(spec, outputs, assumes),
 		...capItems(spec),
 		followsSizes(spec) ? DECLARED_SIZE : PUBLIC_SIZE,
 	];
+}
+
+function countingPersons(output: Revealed): Revealed {
+	const { id, what, minimumRecords = 1 } = output;
+	return minimumRecords > 1 || id === "threshold_reached"
+		? { ...output, what: `${what} (the minimum counts persons, separately at each organization)` }
+		: output;
 }
 
 /** Describes what the error `mpc.many_records` reveals (recordCaps.ts). */

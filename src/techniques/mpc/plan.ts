@@ -1,19 +1,9 @@
-/**
- * Plans an MPC job: the computing parties, the circuit of each stage, and the noise for its outputs.
- *
- * A program declares its noised vectors and their L2 sensitivities. With K such vectors, each gets noise of z
- * sqrt(K) times its sensitivity, where z is the noise multiplier for the job's epsilon and delta. Together
- * they cost as much as one Gaussian mechanism with multiplier z, and each stage is charged its part. Every
- * result includes all parties' inputs, so the honest parties' noise is always present.
- */
+/** Plans an MPC job: the computing parties, the circuit of each stage, and the noise for its outputs. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { thresholdAmong } from "../../../crypto/mpc/fields/setKeys.ts";
 import { withNames } from "../../data/features/featureColumns.ts";
-import { knownShares, type Participation } from "../../jobs/participation.ts";
-import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
-import { gaussian } from "../../privacy/accounting/events.ts";
-import { planNoiseShares, slackDelta } from "../../privacy/noiseShares.ts";
-import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
+import type { Participation } from "../../jobs/participation.ts";
 import { withCaveats } from "./caveats.ts";
 import { type Circuit, circuitHash, MAX_PARTIES_WITH_INTEGERS } from "./circuit.ts";
 import { committeeSize, drawCommittee } from "./committee.ts";
@@ -29,7 +19,9 @@ import { GarbledHost } from "./garbled/execution/host.ts";
 import { garbledProgramOf, planGarbled, writtenCircuit } from "./garbled/plan.ts";
 import { requireNoised } from "./noiseCheck.ts";
 import { requireSafeOpenings } from "./openingCheck.ts";
+import { plannedNoise } from "./plannedNoise.ts";
 import type { Opened } from "./program.ts";
+import { choiceOf } from "./programs/common/countedRows.ts";
 import { sizedJob } from "./recordCaps.ts";
 import { readResult } from "./result.ts";
 import { programOf, type ResolvedMpcJob } from "./specification.ts";
@@ -185,7 +177,7 @@ export function circuitsOf(
 ): readonly WrittenStage[] {
 	const isExact = spec.privacy.mechanism === "none";
 	const program = programOf(spec);
-	return program.stages(spec.program, spec.data.description).map((write) => {
+	return program.stages(choiceOf(spec), spec.data.description).map((write) => {
 		const stage = new StageCircuit(program.field, {
 			...of,
 			isPrivate,
@@ -216,50 +208,17 @@ export function withNoise(
 	who: Participation,
 	stages: readonly WrittenStage[],
 ): PlannedStage[] {
-	const { privacy } = spec;
-	const bare = stages.map(({ circuit }) => ({
+	const noise = plannedNoise(
+		spec.privacy,
+		who,
+		stages.map(({ vectors }) => vectors),
+	);
+	return stages.map(({ circuit }, stage) => ({
 		hash: circuitHash(circuit),
-		noise: [],
-		event: undefined,
-		extraDelta: 0,
+		...noise[stage]!,
 		elements: elementsOf(circuit) + inputCheckElements(circuit),
 		...(circuit.parties === 2 ? betweenTwo(circuit) : { largestTurn: largestTurnOf(circuit) }),
 	}));
-	const count = stages.reduce((sum, { vectors }) => sum + vectors.length, 0);
-	if (privacy.mechanism === "none" || count === 0) return bare;
-	const { epsilon, delta } = privacy;
-	const noiseMultiplier = calibrateNoiseMultiplier({
-		epsilon,
-		delta: accountedDelta(delta),
-		samplingProbability: 1,
-		steps: 1,
-	});
-	return bare.map((stage, i) => {
-		const { vectors } = stages[i] as WrittenStage;
-		if (vectors.length === 0) return stage;
-		const noise = vectors.map((vector) => {
-			const { sigmaLocal } = planNoiseShares({
-				noiseMultiplier: noiseMultiplier * Math.sqrt(count),
-				sensitivity: vector.sensitivity,
-				minimumSurvivors: who.participants,
-				knownShares: knownShares(who),
-				maximumContributors: who.participants,
-			});
-			return { ...vector, sigmaLocal };
-		});
-		return {
-			...stage,
-			noise,
-			event: gaussian(noiseMultiplier * Math.sqrt(count / vectors.length)),
-			extraDelta: slackDelta({
-				sigmaLocal: Math.min(...noise.map(({ sigmaLocal }) => sigmaLocal)),
-				length: noise.reduce((sum, { length }) => sum + length, 0),
-				maximumContributors: who.participants,
-				samplerDistance: MAX_SAMPLER_DISTANCE,
-				epsilon: slackEpsilon(epsilon),
-			}),
-		};
-	});
 }
 
 /**
@@ -314,5 +273,5 @@ export function resultOf(
 			return share === undefined ? 0 : share.sigmaLocal * Math.sqrt(parties);
 		},
 	};
-	return withCaveats(programOf(spec).result(spec.program, opened, schema ?? description), spec, schema);
+	return withCaveats(programOf(spec).result(choiceOf(spec), opened, schema ?? description), spec, schema);
 }

@@ -1,4 +1,5 @@
 /** Presents an MPC job: its program, whose records it reads, who learns the result, and the result itself. */
+import { type ContributionChoice, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { labeledValues, listedAnswer } from "../../jobs/results/listing.ts";
 import {
 	inWords,
@@ -10,10 +11,14 @@ import {
 interface ProgramJob {
 	readonly program: { readonly name: string; readonly column?: unknown };
 	readonly data: { readonly from?: readonly string[] | undefined };
+	readonly privacy?: ContributionChoice;
 	readonly results: { readonly to?: readonly string[] | undefined };
 }
 
-export function presentProgram({ program, data, results }: ProgramJob, outcome: JobOutcome): Presentation {
+export function presentProgram(
+	{ program, data, privacy = {}, results }: ProgramJob,
+	outcome: JobOutcome,
+): Presentation {
 	const { name, ...keys } = program;
 	const caption = typeof keys.column === "string" ? `The ${name} of ${keys.column}.` : undefined;
 	return {
@@ -21,6 +26,7 @@ export function presentProgram({ program, data, results }: ProgramJob, outcome: 
 		settings: [
 			{ label: "program", value: inWords(name) },
 			...labeledValues(keys),
+			...labeledValues(contributionBoundsOf(privacy) ?? {}),
 			{ label: "records of", value: organizationsText(data.from, outcome) },
 			{ label: "results to", value: organizationsText(results.to, outcome) },
 		],

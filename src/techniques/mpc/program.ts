@@ -5,10 +5,12 @@
  *
  * @example programs/statistics/sum.ts
  */
+
 import type { z } from "zod";
 import type { DatasetSchema } from "../../data/schema.ts";
 import type { QueryRecords } from "../queries/records.ts";
 import type { FieldName } from "./circuit.ts";
+import type { PersonKeys } from "./programs/common/countedRows.ts";
 import type { Revealed } from "./revealed.ts";
 import type { StageCircuit } from "./stageCircuit.ts";
 
@@ -30,16 +32,19 @@ export interface Program<Choice extends ProgramChoice = ProgramChoice> {
 	 * stages, and a crash repeats one stage.
 	 * @throws AlthingError `job.invalid` for keys that the schema or the number of parties cannot support
 	 */
-	stages(choice: Choice, description: DatasetSchema): readonly ((circuit: StageCircuit) => void)[];
+	stages(
+		choice: Choice & PersonKeys,
+		description: DatasetSchema,
+	): readonly ((circuit: StageCircuit) => void)[];
 	/**
 	 * Returns this organization's inputs by name: integers below 2^53 in magnitude, with the lengths that the
-	 * circuit declares.
+	 * circuit declares. A program with noise must read its rows through `countedRows`.
 	 * @param inputs the names requested in one stage
 	 * @throws AlthingError `query.*`, about columns and never about a record; `mpc.many_records`
 	 *   (recordCaps.ts)
 	 */
 	inputs(
-		choice: Choice,
+		choice: Choice & PersonKeys,
 		records: QueryRecords,
 		inputs: readonly string[],
 		description: DatasetSchema,
@@ -50,7 +55,7 @@ export interface Program<Choice extends ProgramChoice = ProgramChoice> {
 	 */
 	revealed(choice: Choice, isPrivate: boolean): readonly Revealed[];
 	/** Returns the result for users, as plain data. */
-	result(choice: Choice, opened: Opened, description: DatasetSchema): object;
+	result(choice: Choice & PersonKeys, opened: Opened, description: DatasetSchema): object;
 }
 
 /** The outputs of all stages. */

@@ -3,7 +3,7 @@
  * A limit that the job does not state is the largest public size among its participants. An organization above a limit refuses the job, because leaving records out would change the result silently.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { publicSizeOf, recordCap } from "../../jobs/keys/recordCap.ts";
+import { publicRowsOf, recordCap } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { ProgramChoice } from "./program.ts";
 
@@ -114,10 +114,10 @@ function aboveLimit({ program }: CappedJob, publicSize: number, limit: number): 
 
 /**
  * The refusal of an organization whose public size exceeds a cap. It depends on neither the exact number of records nor
- * on how many of them match `where`.
+ * on how many of them match `where`. Only exact jobs have caps, so the size counts rows, not persons.
  */
 export function aboveCaps(spec: CappedJob, own: OwnRecords): Unfit | undefined {
-	const publicSize = publicSizeOf(own);
+	const publicSize = publicRowsOf(own);
 	const limit = Math.min(...capKeys(spec).map((one) => one.limit));
 	if (publicSize > limit) return { code: "policy.many_records", reason: aboveLimit(spec, publicSize, limit) };
 	const exceeded = recordCaps(spec).filter(({ records }) => publicSize > records);

@@ -9,6 +9,11 @@ import { derivationKeysIn } from "../../data/derivation/keys.ts";
 import { keysSchema } from "../../data/keys/keyForms.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
+import {
+	type ContributionChoice,
+	contributionContradiction,
+	contributionKeys,
+} from "../../jobs/keys/contributionBounds.ts";
 import { describedData } from "../../jobs/keys/describedRecords.ts";
 import { ALL_PROGRAMS } from "./allPrograms.ts";
 import { ALL_GARBLED_PROGRAMS } from "./garbled/allPrograms.ts";
@@ -41,10 +46,11 @@ export const privacySchema = z
 				),
 			epsilon: z.number().min(0.01).max(100).describe("epsilon of the guarantee for the whole job"),
 			delta: z.number().positive().max(1e-2).describe("delta of the guarantee for the whole job"),
+			...contributionKeys,
 		}),
 		exact,
 	])
-	.describe("the privacy guarantee for each record of each organization");
+	.describe("the privacy guarantee for each record or person");
 
 const organizations = z
 	.array(z.string().max(64).refine(isPeerId, "must be a peer ID, as listed by `althing peers`"))
@@ -122,6 +128,7 @@ export type MpcJob = Omit<z.infer<typeof sharedJobSchema>, "program" | "protocol
 	/** Absent for encrypted sums. */
 	readonly protocol?: z.infer<typeof mpcJobSchema>["protocol"];
 	readonly program: ProgramChoice;
+	readonly privacy: ContributionChoice;
 };
 /** The schema is absent for vertically partitioned data. */
 export type ResolvedMpcJob = MpcJob & { data: { description: DatasetSchema } };
@@ -136,6 +143,11 @@ export function programOf({ program: { name } }: Pick<MpcJob, "program">): Progr
 	return ALL_PROGRAMS.find((program) => program.name === name) as Program;
 }
 
+/** Returns the conflict among the keys that bound a person's contribution, if there is one. A cell is a group of `by`. */
+export function boundsContradiction({ privacy, program }: MpcJob): string | undefined {
+	return contributionContradiction(privacy, "by" in program && program.by !== undefined);
+}
+
 /** The programs that support vertically partitioned data. */
 const JOINING: readonly Program[] = [correlation, linearRegression];
 
@@ -144,6 +156,8 @@ export function requireConsistent(spec: MpcJob, where: string): MpcJob {
 	const refuse = (message: string): never => {
 		throw new AlthingError("job.invalid", `${where}: ${message}`, { job: spec.name });
 	};
+	const contradiction = boundsContradiction(spec);
+	if (contradiction !== undefined) refuse(contradiction);
 	const { records, maximumRecords } = spec.data;
 	if (records === undefined) {
 		if (maximumRecords !== undefined || spec.keys !== undefined)

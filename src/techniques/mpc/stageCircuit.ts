@@ -7,7 +7,7 @@ import { CircuitBuilder, type Vector } from "./circuitBuilder.ts";
 export interface NoisedVector {
 	readonly name: string;
 	readonly length: number;
-	/** The L2 sensitivity to adding or removing one record, in units of the vector. */
+	/** The L2 sensitivity to adding or removing one record, in units of the vector. A plan scales it to a person. */
 	readonly sensitivity: number;
 }
 

@@ -7,6 +7,7 @@ import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
+import { contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
@@ -16,6 +17,7 @@ import { PARTITIONS } from "../../privacy/budget/records.ts";
 import { alignmentOf as alignmentFor } from "../psi/alignment.ts";
 import { comparisonBytes } from "../psi/keyRecords.ts";
 import { namedColumns } from "../queries/namedColumns.ts";
+import { oneSumPromise } from "../queries/technique.ts";
 import { mpcDisclosure } from "./disclosure.ts";
 import { planMpc } from "./plan.ts";
 import { presentProgram } from "./presentation.ts";
@@ -59,7 +61,8 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 			safeguards: ["secure_mpc"],
 			isQuery: !TRAINING_PROGRAMS.has(program.name),
 			bringsRecords: (peer) => data.from?.includes(peer) ?? true,
-			promise: privacy.mechanism === "none" ? undefined : privacy,
+			promise:
+				privacy.mechanism === "none" ? undefined : oneSumPromise(privacy, contributionBoundsOf(privacy)),
 			columns: () => (readsAllFeatures(spec) ? undefined : namedColumns(program)),
 			isExact: privacy.mechanism === "none",
 			...(spec.data.records === undefined
@@ -156,7 +159,8 @@ function jobPlan(spec: ResolvedMpcJob, who: Participation, plan: MpcPlan): JobPl
 				sensitivity,
 				sigmaLocal,
 			})),
-			privacyUnit: "record",
+			privacyUnit: spec.privacy.unit ?? "record",
+			...contributionBoundsOf(spec.privacy),
 		}),
 	};
 }

@@ -2,6 +2,7 @@
  * Worker tasks of an MPC job: they derive this organization's inputs from its records and sample its noise
  * share.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { gather } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
@@ -10,6 +11,7 @@ import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
 import { garbledProgramOf } from "./garbled/plan.ts";
+import { choiceOf } from "./programs/common/countedRows.ts";
 import { requireWithinCaps, sizedJob } from "./recordCaps.ts";
 import { programOf, type ResolvedMpcJob } from "./specification.ts";
 import { NOISE } from "./stageCircuit.ts";
@@ -54,9 +56,9 @@ export const mpcWorkerTasks: MpcWorkerTasks = {
 					);
 		const read = { dataset, label: description.label, features: columnsOf(description.features) };
 		if (spec.protocol === "garbled_circuits")
-			return outcome({ ...garbledProgramOf(spec).inputs(spec.program, read) });
+			return outcome({ ...garbledProgramOf(spec).inputs(choiceOf(spec), read) });
 		const offered =
-			wanted.length === 0 ? {} : programOf(spec).inputs(spec.program, read, wanted, spec.data.description);
+			wanted.length === 0 ? {} : programOf(spec).inputs(choiceOf(spec), read, wanted, spec.data.description);
 		const values = Object.fromEntries(Object.entries(offered).filter(([name]) => wanted.includes(name)));
 		return outcome({ ...values, ...noiseOf(plan, stage) });
 	},

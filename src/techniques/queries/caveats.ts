@@ -13,7 +13,7 @@ import type { Caveats, QueryAnswer } from "./answer.ts";
 import type { Estimate } from "./estimate.ts";
 import { sumScale } from "./localVector.ts";
 import type { QueryRelease, ReleasedAnswer } from "./release.ts";
-import type { QuerySpec } from "./spec.ts";
+import type { QueryOf, QuerySpec } from "./spec.ts";
 
 /** An answer with the bounds on its values and on each person's contribution, and warnings where they can bias it. */
 export function withCaveats(answer: QueryAnswer, query: QuerySpec, schema: DatasetSchema): QueryAnswer {
@@ -31,8 +31,10 @@ export function withCaveats(answer: QueryAnswer, query: QuerySpec, schema: Datas
 }
 
 /** The warning that an answer describes the bounded contributions. Whether a bound took effect is not revealed. */
-function boundedPersons(
-	query: QuerySpec | QueryRelease["queries"][number],
+export function boundedPersons(
+	query:
+		| Pick<QueryOf<"sum">, "kind" | "column" | "bounds">
+		| { readonly kind: Exclude<QuerySpec["kind"] | QueryRelease["queries"][number]["kind"], "sum"> },
 	bounds: ContributionBounds,
 ): AnswerWarning | false {
 	if (query.kind === "persons" || query.kind === "rowsPerPerson") return false;

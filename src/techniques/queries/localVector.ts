@@ -124,7 +124,10 @@ function totalOf(
 }
 
 /** Returns a row's cell in row-major order, or -1 for a row outside the public domain. */
-function tableCellOf(records: QueryRecords, dimensions: readonly Dimension[]): (row: number) => number {
+export function tableCellOf(
+	records: QueryRecords,
+	dimensions: readonly Dimension[],
+): (row: number) => number {
 	const cells = dimensions.map((dimension) => cellOf(records, dimension));
 	return (row) => {
 		let index = 0;

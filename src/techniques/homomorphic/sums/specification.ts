@@ -13,7 +13,13 @@ import { mean, variance } from "../../mpc/programs/statistics/mean.ts";
 import { quantiles } from "../../mpc/programs/statistics/quantiles.ts";
 import { sum } from "../../mpc/programs/statistics/sum.ts";
 import { survival } from "../../mpc/programs/survival/survival.ts";
-import { type MpcJob, privacySchema, programJobKeys, programSchema } from "../../mpc/specification.ts";
+import {
+	boundsContradiction,
+	type MpcJob,
+	privacySchema,
+	programJobKeys,
+	programSchema,
+} from "../../mpc/specification.ts";
 import { encryptionKeys } from "../securityBits.ts";
 
 /** The programs whose sums may be revealed exactly. */
@@ -38,13 +44,15 @@ export const sumsJobSchema = z.strictObject({
 export type SumsJob = MpcJob & Pick<z.infer<typeof sumsJobSchema>, "encryption">;
 export type ResolvedSumsJob = SumsJob & { data: { description: DatasetSchema } };
 
-/** @throws AlthingError `job.invalid` for exact sums that would reveal more than the job suggests */
+/** @throws AlthingError `job.invalid` for contradictory keys, or exact sums that would reveal more than the job suggests */
 export function requireOpenable(spec: SumsJob, where: string): SumsJob {
-	if (spec.privacy.mechanism !== "none") return spec;
-	const { name, minimumRecords } = spec.program as { readonly name: string; readonly minimumRecords: number };
 	const refuse = (message: string): never => {
 		throw new AlthingError("job.invalid", `${where}: ${message}`, { job: spec.name });
 	};
+	const contradiction = boundsContradiction(spec);
+	if (contradiction !== undefined) refuse(contradiction);
+	if (spec.privacy.mechanism !== "none") return spec;
+	const { name, minimumRecords } = spec.program as { readonly name: string; readonly minimumRecords: number };
 	if (!EXACT_PROGRAMS.some((program) => program.name === name))
 		refuse(
 			`${name} decrypts sums that reveal too much about individual records. Use differential privacy, or technique secure_mpc`,

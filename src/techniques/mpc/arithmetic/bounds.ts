@@ -48,20 +48,30 @@ export function heldToZeros(inputs: readonly Numbers[], zeros: Vector, party: nu
 
 /**
  * The sum of all organizations' counts of records. No count is negative, and each organization's counts add up to its input
- * `records`, which is at most `largest`. So any sum of different counts is in the range of the result, too.
+ * `total`, which is at most `largest`. So any sum of different counts is in the range of the result, too.
  */
-export function sumOfCounts(circuit: StageCircuit, name: string, length: number, largest: number): Numbers {
+export function sumOfCounts(
+	circuit: StageCircuit,
+	name: string,
+	length: number,
+	largest: number,
+	total = "records",
+): Numbers {
 	const range = { least: 0n, largest: BigInt(largest) };
 	const counts = boundedInputs(circuit, name, length, range);
-	const totals = boundedInputs(circuit, "records", 1, range);
+	const totals = boundedInputs(circuit, total, 1, range);
 	return sumOf(
 		counts.flatMap((own, party) => heldToZeros([own], own.sum().minus(totals[party]!).vector, party)),
 	);
 }
 
 /** The inputs that {@link sumOfCounts} asks an organization for. */
-export function countInputs(name: string, counts: Float64Array): Record<string, Float64Array> {
-	return { [name]: counts, records: Float64Array.of(counts.reduce((sum, count) => sum + count, 0)) };
+export function countInputs(
+	name: string,
+	counts: Float64Array,
+	total = "records",
+): Record<string, Float64Array> {
+	return { [name]: counts, [total]: Float64Array.of(counts.reduce((sum, count) => sum + count, 0)) };
 }
 
 /** Each random projection misses a value that is too large with probability 1/2 at most. */

@@ -35,7 +35,7 @@ export function comparedText({
 export const TOTAL_BITS = 53;
 
 /**
- * Returns each group's number of records and total. The total is the column's sum, or else the count. It is
+ * Returns each group's numbers of records and persons, and its total: the column's sum, or else the number of records. It is
  * positive for every nonempty group, so 0 ranks last.
  * @throws AlthingError `query.*`, about columns only
  */
@@ -43,13 +43,13 @@ export function localTotals(
 	records: QueryRecords,
 	question: Parameters<typeof localGroups>[1] & Pick<GroupLimits, "maximumRecordsPerSite">,
 	summed: { readonly column: string; readonly bounds: [number, number] } | undefined,
-): { readonly records: Float64Array; readonly totals: Float64Array } {
+): Readonly<Record<"records" | "persons" | "totals", Float64Array>> {
 	const measure = summed && { ...summed, centre: 0, halfWidth: sumScale(summed) };
-	const { records: counts, deviations, deviationsRest } = localGroups(records, question, measure);
+	const { records: counts, persons, deviations, deviationsRest } = localGroups(records, question, measure);
 	const offset = 1 + capOf(question) * STEPS;
 	// The sum is rounded once, not value by value, so that equal sums of different values tie.
 	const totals = deviations.map(
 		(sum, group) => offset + sum + Math.round(deviationsRest[group]! / FINE_STEPS),
 	);
-	return { records: counts, totals: summed === undefined ? counts : totals };
+	return { records: counts, persons, totals: summed === undefined ? counts : totals };
 }

@@ -6,6 +6,7 @@ import { LABEL_BYTES } from "../../../../crypto/mpc/circuits/labelHash.ts";
 import { scheduleOf } from "../../../../crypto/mpc/circuits/schedule.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import type { ProgramChoice } from "../program.ts";
+import { choiceOf, type JobWithProgram } from "../programs/common/countedRows.ts";
 import type { MpcPlan } from "../stagePlan.ts";
 import { ALL_GARBLED_PROGRAMS } from "./allPrograms.ts";
 import type { GarbledProgram } from "./program.ts";
@@ -18,10 +19,9 @@ const CORRUPT = { 2: 0, 3: 1 } as const;
 const BYTES_PER_GATE = 500;
 
 /** The keys of a job that determine its garbled circuit. */
-interface GarbledJob {
-	readonly program: ProgramChoice;
+type GarbledJob = JobWithProgram<ProgramChoice> & {
 	readonly data: { readonly from?: readonly string[] | undefined };
-}
+};
 
 export function garbledProgramOf({ program: { name } }: Pick<GarbledJob, "program">): GarbledProgram {
 	// The schema accepts no other names.
@@ -30,7 +30,7 @@ export function garbledProgramOf({ program: { name } }: Pick<GarbledJob, "progra
 
 export function writtenCircuit(spec: GarbledJob, parties: number): WrittenCircuit {
 	const circuit = new ProgramCircuit(spec.data.from?.length ?? parties, parties as PartyCount);
-	garbledProgramOf(spec).write(spec.program, circuit);
+	garbledProgramOf(spec).write(choiceOf(spec), circuit);
 	return circuit.written();
 }
 

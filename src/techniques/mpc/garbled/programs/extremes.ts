@@ -25,7 +25,9 @@ const schema = z.strictObject({
 		.min(1)
 		.max(1_000_000)
 		.default(10)
-		.describe("no value is revealed if all organizations together have fewer records"),
+		.describe(
+			"no value is revealed if all organizations together have fewer records, or fewer persons if the schema names a person",
+		),
 });
 type Choice = z.infer<typeof schema>;
 
@@ -53,13 +55,13 @@ export const extremes: GarbledProgram<Choice> = {
 		);
 	},
 	inputs: (choice, records) => {
-		const steps = sortedSteps(records, choice);
+		const { steps, persons } = sortedSteps(records, choice);
 		const ascending = choice.end === "largest" ? steps : steps.map((step) => MAX_STEP - step).reverse();
 		const descending = new Float64Array(lanesToOrder(choice.top));
 		for (let i = 0; i < Math.min(descending.length, steps.length); i++)
 			descending[i] = 1 + (ascending.at(-1 - i) as number);
 		return {
-			records: Float64Array.of(Math.min(steps.length, 2 ** COUNT_BITS - 1)),
+			records: Float64Array.of(Math.min(persons, 2 ** COUNT_BITS - 1)),
 			descending,
 			ascending: descending.toReversed(),
 		};

@@ -31,11 +31,12 @@ export const largestGroups: GarbledProgram<Choice> = {
 	name: "largest_groups",
 	summary: "the groups with the most records across all organizations, or the largest sum of a column",
 	schema,
-	write: ({ by, compared, top, minimumRecords }, circuit) => {
+	write: ({ by, compared, top, minimumRecords, byPerson }, circuit) => {
 		const lanes = lanesFor(by);
 		const sum = (numbers: readonly Bits[]) => numbers.reduce((all, more) => add(circuit, all, more));
 		const records = sum(circuit.numbersOfEach("records", COUNT_BITS, lanes));
-		const isEnough = circuit.not(isLess(circuit, records, constant(minimumRecords, records.length)));
+		const guarded = byPerson ? sum(circuit.numbersOfEach("persons", COUNT_BITS, lanes)) : records;
+		const isEnough = circuit.not(isLess(circuit, guarded, constant(minimumRecords, guarded.length)));
 		const totals =
 			compared.measure === "records" ? records : sum(circuit.numbersOfEach("totals", TOTAL_BITS, lanes));
 		// A group with too few records is zeroed, so it ranks last and is not revealed.
@@ -62,7 +63,7 @@ export const largestGroups: GarbledProgram<Choice> = {
 			all.set(numbers);
 			return all;
 		};
-		return { records: padded(site.records), totals: padded(site.totals) };
+		return { records: padded(site.records), persons: padded(site.persons), totals: padded(site.totals) };
 	},
 	revealed: ({ by, compared, top, minimumRecords }) => [
 		{

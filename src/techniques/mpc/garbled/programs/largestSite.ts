@@ -51,13 +51,15 @@ function comparedNumber(choice: Choice, records: QueryRecords): number {
 	const { compared, minimumRecords } = choice;
 	if (compared.measure !== "mean") {
 		const summed = compared.measure === "records" ? undefined : compared;
-		const { records: counts, totals } = localTotals(records, choice, summed);
-		return (counts[0] as number) < minimumRecords ? 0 : (totals[0] as number);
+		const { persons, totals } = localTotals(records, choice, summed);
+		return (persons[0] as number) < minimumRecords ? 0 : (totals[0] as number);
 	}
 	const { column, bounds } = compared;
 	const sums = localGroups(records, choice, { column, bounds, ...rangeOf(compared) });
 	const count = sums.records[0] as number;
 	const deviations = (sums.deviations[0] as number) + (sums.deviationsRest[0] as number) / FINE_STEPS;
 	// The grid is far coarser than the sum's error, so that equal means tie.
-	return count < minimumRecords ? 0 : 1 + Math.round((1 + deviations / count / STEPS) * 2 ** 30);
+	return (sums.persons[0] as number) < minimumRecords
+		? 0
+		: 1 + Math.round((1 + deviations / count / STEPS) * 2 ** 30);
 }

@@ -32,7 +32,9 @@ const schema = z.strictObject({
 		.min(1)
 		.max(2 ** 16)
 		.default(10)
-		.describe("the median is withheld if both organizations together have fewer records"),
+		.describe(
+			"the median is withheld if both organizations together have fewer records, or fewer persons if the schema names a person",
+		),
 });
 type Choice = z.infer<typeof schema>;
 
@@ -65,7 +67,7 @@ export const median: GarbledProgram<Choice> = {
 		);
 	},
 	inputs: (choice, records) => {
-		const sorted = sortedSteps(records, choice);
+		const { steps: sorted, persons } = sortedSteps(records, choice);
 		const cap = Math.max(2, sharedRowCap(choice.recordsPerSite));
 		const lanes = lanesToOrder(cap);
 		requireRoom(sorted.length, { key: "program.recordsPerSite", records: cap });
@@ -73,7 +75,7 @@ export const median: GarbledProgram<Choice> = {
 		const below = Math.floor((lanes - sorted.length) / 2);
 		const ascending = new Float64Array(lanes).fill(MAX_STEP, below);
 		ascending.set(sorted, below);
-		return { ascending, descending: ascending.toReversed(), records: Float64Array.of(sorted.length) };
+		return { ascending, descending: ascending.toReversed(), records: Float64Array.of(persons) };
 	},
 	revealed: ({ column, minimumRecords }) => [
 		{

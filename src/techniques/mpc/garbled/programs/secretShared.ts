@@ -40,7 +40,7 @@ export const largestSiteUnderMpc = onShares(largestSite, () => [
 
 export const largestGroupsUnderMpc = onShares(
 	largestGroups,
-	({ by, compared, top, minimumRecords, maximumRecordsPerSite }) => [
+	({ by, compared, top, minimumRecords, maximumRecordsPerSite, byPerson }) => [
 		(circuit) => {
 			const groups = groupCount(by);
 			if (groups > MAX_COMPARED_GROUPS)
@@ -51,8 +51,9 @@ export const largestGroupsUnderMpc = onShares(
 				);
 			const summed = (name: string, range: Range) =>
 				sumOf(boundedInputs(circuit, name, lanesFor(by), range)).slice(0, groups);
-			const records = summed("records", { least: 0n, largest: BigInt(capOf({ maximumRecordsPerSite })) });
-			const isEnough = isAtLeast(records, [BigInt(minimumRecords)]);
+			const counts = { least: 0n, largest: BigInt(capOf({ maximumRecordsPerSite })) };
+			const records = summed("records", counts);
+			const isEnough = isAtLeast(byPerson ? summed("persons", counts) : records, [BigInt(minimumRecords)]);
 			const left = (compared.measure === "records" ? records : summed("totals", TOTALS)).times(isEnough);
 			const told = Array.from({ length: Math.min(top, groups) }, (_, rank) => rank);
 			const marks = marked(ranks(left.negated(), groups), groups);

@@ -1,10 +1,12 @@
 /** Computes the moments or joined columns that an organization shares for correlations and regressions. */
+
 import { z } from "zod";
 import { clamp, rangeOf } from "../../../queries/localVector.ts";
 import { columnNamed, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import { boundsSchema, type Condition, columnName } from "../../../queries/spec.ts";
+import { boundsSchema, columnName } from "../../../queries/spec.ts";
 import { upperPairs } from "../../arithmetic/semidefinite.ts";
-import { capOf, deviationOf, type GroupLimits } from "./recordGroups.ts";
+import { countedRows, oneCell } from "./countedRows.ts";
+import { capOf, deviationOf, type GroupLimits, type GroupQuery } from "./recordGroups.ts";
 import { type Moments, momentBits, momentInputs } from "./validatedMoments.ts";
 
 /** Bits of a deviation in a noised sum, where the noise outweighs its rounding. */
@@ -27,21 +29,22 @@ export const measures = z
  */
 export function localInputs(
 	columns: readonly Measure[],
-	limits: GroupLimits & { readonly where: readonly Condition[] },
+	limits: GroupLimits & GroupQuery,
 	records: QueryRecords,
 	inputs: readonly string[],
 ): Readonly<Record<string, Float64Array>> {
 	if (inputs.includes("table")) return localTable(columns, records);
 	if (inputs.includes("products")) {
 		const unit = 2 ** NOISED_BITS;
-		return localMomentsOf(columns, limits.where, records, (deviation) => Math.round(deviation * unit));
+		return localMomentsOf(columns, limits, records, (deviation) => Math.round(deviation * unit));
 	}
 	// The sums are rounded, not the values: that keeps the digits of narrow data within wide bounds.
 	const cap = capOf(limits);
-	const { records: count, sums, products } = localMomentsOf(columns, limits.where, records, (one) => one);
+	const { records: count, persons, sums, products } = localMomentsOf(columns, limits, records, (one) => one);
 	const unit = 2 ** momentBits(cap);
 	const rounded = (sum: number) => Math.round(clamp(sum, [-count[0]!, count[0]!]) * unit);
-	return momentInputs({ records: count, sums: sums.map(rounded), products: products.map(rounded) }, cap);
+	const moments = { records: count, sums: sums.map(rounded), products: products.map(rounded) };
+	return { ...momentInputs(moments, cap), persons };
 }
 
 /** A column's values as deviations in [-1, 1]; NaN where one is missing. */
@@ -78,28 +81,31 @@ function localTable(
 /** The moments of the complete records that match. @param encode turns a deviation into the number that is summed */
 function localMomentsOf(
 	columns: readonly Measure[],
-	where: readonly Condition[],
+	query: GroupQuery,
 	records: QueryRecords,
 	encode: (deviation: number) => number,
-): Moments<Float64Array> {
+): Moments<Float64Array> & { readonly persons: Float64Array } {
 	const names = columns.map(({ column }) => column);
-	const meets = rowFilter(records, where, names);
+	const meets = rowFilter(records, query.where, names);
 	const deviations = columns.map((measured) => deviationsIn(records, measured));
 	const pairs = upperPairs(columns.length);
 	const sums = new CompensatedSums(columns.length);
 	const products = new CompensatedSums(pairs.length);
 	const row = new Float64Array(columns.length);
-	let count = 0;
-	for (let record = 0; record < records.dataset.rows; record++) {
-		if (!meets(record)) continue;
-		count++;
+	const add = (record: number) => {
 		for (const [i, deviation] of deviations.entries()) {
 			row[i] = encode(deviation(record));
 			sums.add(i, row[i]!);
 		}
 		for (const [index, [i, j]] of pairs.entries()) products.add(index, row[i]! * row[j]!);
+	};
+	const [count, persons] = [new Float64Array(1), new Float64Array(1)];
+	for (const rows of countedRows(records.dataset, query, oneCell(meets))) {
+		persons[0]! += 1;
+		count[0]! += rows.length;
+		rows.forEach(add);
 	}
-	return { records: Float64Array.of(count), sums: sums.totals, products: products.totals };
+	return { records: count, persons, sums: sums.totals, products: products.totals };
 }
 
 /** Kahan summation: the error of n terms in [-1, 1] is about n 2^-52, in whatever order they come. */

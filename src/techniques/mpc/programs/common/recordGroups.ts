@@ -2,10 +2,11 @@
  * Per-group counts and sums of an organization's records, and the job file keys that programs on groups have
  * in common.
  */
+
 import { z } from "zod";
 import { recordCap, statedRecordCap } from "../../../../jobs/keys/recordCap.ts";
-import { clamp } from "../../../queries/localVector.ts";
-import { cellOf, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
+import { clamp, tableCellOf } from "../../../queries/localVector.ts";
+import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
 import {
 	type Condition,
 	cellCount,
@@ -14,6 +15,10 @@ import {
 	whereSchema,
 } from "../../../queries/spec.ts";
 import { axisOf } from "../../../queries/tables.ts";
+import { boundedInputs, sumOf } from "../../arithmetic/bounds.ts";
+import type { Numbers } from "../../arithmetic/numbers.ts";
+import type { StageCircuit } from "../../stageCircuit.ts";
+import { countedRows, type PersonKeys } from "./countedRows.ts";
 
 /** The keys shared by programs on groups of records. */
 export const groupKeys = {
@@ -24,7 +29,7 @@ export const groupKeys = {
 		.max(1_000_000)
 		.default(10)
 		.describe(
-			"results over fewer records are withheld. With joined columns, the result is withheld if fewer than about this many records account for a column's variance; normally distributed columns need about three times this many. No effect with differential privacy",
+			"results over fewer records, or fewer persons if the schema names a person, are withheld. With joined columns, the result is withheld if fewer than about this many records account for a column's variance; normally distributed columns need about three times this many. No effect with differential privacy",
 		),
 	maximumRecordsPerSite: statedRecordCap.describe(
 		"public limit on one organization's records; an organization with a larger public size refuses the job. By default, the largest public size among the participants. No effect on differentially private or encrypted sums",
@@ -40,7 +45,7 @@ export const groupsSchema = z
 	.refine((dimensions) => groupCount(dimensions) <= MAX_GROUPS, `at most ${MAX_GROUPS} groups`)
 	.describe("columns to group by; each combination of their values is a group");
 
-export interface GroupLimits {
+export interface GroupLimits extends PersonKeys {
 	readonly minimumRecords: number;
 	readonly maximumRecordsPerSite?: number | undefined;
 }
@@ -48,6 +53,17 @@ export interface GroupLimits {
 /** The records per organization that a circuit is sized for. A plan fills in an absent cap (recordCaps.ts). */
 export function capOf({ maximumRecordsPerSite }: Pick<GroupLimits, "maximumRecordsPerSite">): number {
 	return recordCap(maximumRecordsPerSite, {});
+}
+
+/**
+ * Returns the counts that `minimumRecords` applies to: those of the input `persons` if the schema names a person.
+ * @param records the total number of rows in each group
+ */
+export function guardedCounts(circuit: StageCircuit, records: Numbers, limits: GroupLimits): Numbers {
+	if (!limits.byPerson) return records;
+	return sumOf(
+		boundedInputs(circuit, "persons", records.length, { least: 0n, largest: BigInt(capOf(limits)) }),
+	);
 }
 
 /** The fixed-point scale of a deviation. Sums are integers in these steps. */
@@ -72,7 +88,7 @@ export function deviationOf(value: number, { bounds, centre, halfWidth }: Omit<M
 	return clamp((clamp(value, bounds) - centre) / halfWidth, [-1, 1]);
 }
 
-export interface GroupQuery {
+export interface GroupQuery extends PersonKeys {
 	readonly where: readonly Condition[];
 	readonly by?: readonly Dimension[];
 }
@@ -93,39 +109,35 @@ export function groupNames(dimensions: readonly Dimension[]): Record<string, str
 }
 
 /**
- * Returns an organization's number of records per group, with the last dimension varying fastest. With a
+ * Returns an organization's numbers of records and persons per group, with the last dimension varying fastest. With a
  * measure, it also returns the sums of deviations and of their squares in {@link STEPS}, and their remainders
  * in {@link FINE_STEPS}.
  * @throws AlthingError `query.*`, about columns only
  */
-export function localGroups(
-	records: QueryRecords,
-	{ where, by = [] }: GroupQuery,
-	measure?: Measure,
-): LocalGroups {
+export function localGroups(records: QueryRecords, query: GroupQuery, measure?: Measure): LocalGroups {
+	const { where, by = [] } = query;
 	const zeros = () => new Float64Array(groupCount(by));
 	const [counts, deviations, squares] = [zeros(), zeros(), zeros()];
-	const [deviationsRest, squaresRest] = [zeros(), zeros()];
+	const [persons, deviationsRest, squaresRest] = [zeros(), zeros(), zeros()];
 	const meets = rowFilter(records, where, measure === undefined ? [] : [measure.column]);
-	const cells = by.map((dimension) => cellOf(records, dimension));
+	const groupOf = tableCellOf(records, by);
 	const value = measure === undefined ? undefined : numberOf(records, measure.column);
-	for (let row = 0; row < records.dataset.rows; row++) {
-		if (!meets(row)) continue;
-		let group = 0;
-		for (const [axis, cell] of cells.entries()) {
-			const along = cell(row);
-			group = group < 0 || along < 0 ? -1 : group * cellCount(by[axis]!) + along;
+	const lastPerson = new Int32Array(counts.length).fill(-1);
+	for (const rows of countedRows(records.dataset, query, (row) => (meets(row) ? groupOf(row) : -1)))
+		for (const row of rows) {
+			const group = groupOf(row);
+			counts[group]! += 1;
+			if (lastPerson[group] !== rows[0]) persons[group]! += 1;
+			lastPerson[group] = rows[0]!;
+			if (measure === undefined || value === undefined) continue;
+			const deviation = deviationOf(value(row), measure);
+			addSteps(deviations, deviationsRest, group, deviation * STEPS);
+			addSteps(squares, squaresRest, group, deviation * deviation * STEPS);
 		}
-		if (group < 0) continue;
-		counts[group]! += 1;
-		if (measure === undefined || value === undefined) continue;
-		const deviation = deviationOf(value(row), measure);
-		addSteps(deviations, deviationsRest, group, deviation * STEPS);
-		addSteps(squares, squaresRest, group, deviation * deviation * STEPS);
-	}
 	const fine = (rests: Float64Array) => rests.map((rest) => Math.round(rest * FINE_STEPS));
 	return {
 		records: counts,
+		persons,
 		deviations,
 		squares,
 		deviationsRest: fine(deviationsRest),
@@ -139,7 +151,9 @@ function addSteps(wholes: Float64Array, rests: Float64Array, group: number, step
 	rests[group]! += steps - whole;
 }
 
-export type LocalGroups = Readonly<Record<GroupSum | "deviationsRest" | "squaresRest", Float64Array>>;
+export type LocalGroups = Readonly<
+	Record<GroupSum | "persons" | "deviationsRest" | "squaresRest", Float64Array>
+>;
 
 /** The sums of a group. Counts are in records, and the others in {@link STEPS}. */
 export type GroupSum = "records" | "deviations" | "squares";

@@ -5,7 +5,7 @@ import { Numbers } from "../../arithmetic/numbers.ts";
 import { upperPairs } from "../../arithmetic/semidefinite.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { JOINED_BITS } from "../common/localMoments.ts";
-import { capOf, type GroupLimits } from "../common/recordGroups.ts";
+import { capOf, type GroupLimits, guardedCounts } from "../common/recordGroups.ts";
 import { type ValidatedMoments, validatedMoments } from "../common/validatedMoments.ts";
 import { joinedMoments } from "./joinedColumns.ts";
 
@@ -39,7 +39,8 @@ export function sumColumns(circuit: StageCircuit, columns: number, limits: Group
 		return centered(moments, moments.enough, 2 * JOINED_BITS + 3);
 	}
 	const moments = validatedMoments(circuit, columns, capOf(limits));
-	return centered(moments, isAtLeast(moments.records, [BigInt(limits.minimumRecords)]), VARIANCE_ERROR_BITS);
+	const enough = isAtLeast(guardedCounts(circuit, moments.records, limits), [BigInt(limits.minimumRecords)]);
+	return centered(moments, enough, VARIANCE_ERROR_BITS);
 }
 
 /**

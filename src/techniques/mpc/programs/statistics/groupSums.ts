@@ -12,6 +12,7 @@ import {
 	type GroupLimits,
 	type GroupQuery,
 	type GroupSum,
+	guardedCounts,
 	STEPS,
 } from "../common/recordGroups.ts";
 
@@ -42,7 +43,7 @@ export function openGroups(
 			}),
 		);
 	const records = summed("records", 0, 1);
-	const enough = isAtLeast(records, [BigInt(limits.minimumRecords)]);
+	const enough = isAtLeast(guardedCounts(circuit, records, limits), [BigInt(limits.minimumRecords)]);
 	circuit.output("enough", enough.vector);
 	// Only the counts are compared. The other sums pass no mask, so they need not be consistent with the counts.
 	for (const name of names) {

@@ -1,10 +1,9 @@
 /**
  * Quantiles of one column over all organizations' records, at the resolution of a public grid.
  *
- * Organizations share their number of records in each grid cell. A two-level, 64-way search finds the cell
- * that contains each rank: all comparisons of a level run in parallel, and the first level obliviously
- * selects the counts for the second. Only the quantiles' cells are opened. With differential privacy, a
- * noised tree of counts is opened instead, as for queries.
+ * Organizations share their number of records in each grid cell, and a search finds the cell that contains each
+ * rank. Only the quantiles' cells are opened. With differential privacy, a noised tree of counts is opened
+ * instead, as for queries.
  */
 import { z } from "zod";
 import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
@@ -14,13 +13,14 @@ import { quantilesAnswer } from "../../../queries/quantiles.ts";
 import { nodeAbove, treeLength } from "../../../queries/quantileTree.ts";
 import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
 import { boundsSchema, columnName } from "../../../queries/spec.ts";
-import { countInputs, sumOfCounts } from "../../arithmetic/bounds.ts";
-import { isAtLeast, isNegative } from "../../arithmetic/comparison.ts";
+import { countInputs } from "../../arithmetic/bounds.ts";
+import { type Bits, isAtLeast } from "../../arithmetic/comparison.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";
-import { prefixSums } from "../../arithmetic/prefixes.ts";
 import type { Program } from "../../program.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
+import { countedRows, oneCell, type PersonKeys } from "../common/countedRows.ts";
 import { capOf, groupKeys } from "../common/recordGroups.ts";
+import { CELLS, cellsOfRanks, cumulativeCounts } from "./rankSearch.ts";
 
 const schema = z.strictObject({
 	name: z.literal("quantiles"),
@@ -36,11 +36,8 @@ const schema = z.strictObject({
 		),
 	...groupKeys,
 });
-type Choice = z.infer<typeof schema>;
+type Choice = z.infer<typeof schema> & PersonKeys;
 
-/** The branching factor of the search. The grid has PART^2 cells. */
-const PART = 64;
-const CELLS = PART * PART;
 /** The result carries a warning if the outermost quantiles are fewer than this many cells apart. */
 const MIN_SPAN = 16;
 /** Fractions are rounded down to this many bits, so that an exact rank is still reached. */
@@ -61,10 +58,15 @@ export const quantiles: Program<Choice> = {
 			else openCells(circuit, choice);
 		},
 	],
-	inputs: (choice, records, names) =>
-		names.includes("tree")
-			? { tree: treeOf(cellCounts(records, choice, 4 ** TREE_LEVELS)) }
-			: countInputs("counts", cellCounts(records, choice, CELLS)),
+	inputs: (choice, records, names) => {
+		if (names.includes("tree")) return { tree: treeOf(cellCounts(records, choice, 4 ** TREE_LEVELS).counts) };
+		const { counts, lowest, highest } = cellCounts(records, choice, CELLS);
+		return {
+			...countInputs("counts", counts),
+			...countInputs("lowest", lowest, "lowestTotal"),
+			...countInputs("highest", highest.reverse(), "highestTotal"),
+		};
+	},
 	revealed: ({ column, fractions, minimumRecords }, isPrivate) =>
 		isPrivate
 			? [
@@ -133,61 +135,66 @@ function openTree(circuit: StageCircuit): void {
 /** Rounds: two sequential comparisons, plus 3. */
 function openCells(circuit: StageCircuit, choice: Choice): void {
 	const { fractions, minimumRecords } = choice;
-	// Share per-cell counts, because the search below selects a single part only if the cumulative counts never
-	// decrease.
-	const counts = sumOfCounts(circuit, "counts", CELLS, capOf(choice));
-	const upTo = prefixSums(counts, CELLS).within(0, Number(counts.range.largest));
+	const upTo = cumulativeCounts(circuit, "counts", capOf(choice));
 	const all = upTo.at([CELLS - 1]);
 	const shares = fractions.map((fraction) => Math.floor(fraction * 2 ** FRACTION_BITS) / 2 ** FRACTION_BITS);
-	const wanted = Numbers.constant(circuit, shares, FRACTION_BITS).times(all);
-	/** Whether each count is below its fraction's rank. The last count of a part needs no comparison. */
-	const isBelow = (counts: Numbers) => isNegative(counts.minus(wanted.repeated(PART - 1)));
-
-	const ends = Array.from({ length: PART - 1 }, (_, part) => part * PART + PART - 1);
-	const partsBelow = isBelow(upTo.at(fractions.flatMap(() => ends)));
-	const rows = { rows: fractions.length, inner: PART, columns: PART - 1 };
-	const ofPart = Array.from({ length: PART }, (_, part) =>
-		Array.from({ length: PART - 1 }, (_, cell) => part * PART + cell),
-	);
-	const { vector } = marksOf(partsBelow).matrixTimes(upTo.at(ofPart.flat()), rows);
-	const cellsBelow = isBelow(new Numbers(circuit, vector, 0, upTo.range));
-
-	const cells = partsBelow
-		.sum(PART - 1)
-		.scaled(BigInt(PART))
-		.plus(cellsBelow.sum(PART - 1));
+	const cells = cellsOfRanks(upTo, Numbers.constant(circuit, shares, FRACTION_BITS).times(all));
 	const needed = fractions.map((fraction) =>
 		BigInt(Math.ceil(minimumRecords / Math.min(fraction, 1 - fraction))),
 	);
-	circuit.output("cells", cells.plus(1).times(isAtLeast(all, needed)).vector);
+	const numbered = cells.plus(1);
+	const isShown = choice.byPerson ? isAmongPersons(circuit, cells, needed, choice) : isAtLeast(all, needed);
+	circuit.output("cells", numbered.times(isShown).vector);
 }
 
-/** Turns rows of 63 bits of the form 1, ..., 1, 0, ..., 0 into rows of 64 that mark the first 0. */
-function marksOf(below: Numbers): Numbers {
-	const [one, zero] = [below.length, below.length + 1];
-	const padded = Numbers.join([below, Numbers.constant(below.circuit, [1, 0])]);
-	const shifted = (by: 0 | 1) =>
-		padded.at(
-			Array.from({ length: (below.length / (PART - 1)) * PART }, (_, place) => {
-				const index = (place % PART) - by;
-				if (index < 0) return one;
-				return index === PART - 1 ? zero : Math.floor(place / PART) * (PART - 1) + index;
-			}),
-		);
-	return shifted(1).minus(shifted(0)).within(0, 1);
+/**
+ * Whether `minimumRecords` persons have a row at or below each cell, and as many at or above it. A total would not
+ * suffice, because all rows on one side can be one person's.
+ * @param needed the minimum total number of persons for each cell
+ */
+function isAmongPersons(
+	circuit: StageCircuit,
+	cells: Numbers,
+	needed: readonly bigint[],
+	choice: Choice,
+): Bits {
+	const fromBelow = cumulativeCounts(circuit, "lowest", capOf(choice), "lowestTotal");
+	const fromAbove = cumulativeCounts(circuit, "highest", capOf(choice), "highestTotal");
+	const minimum = Numbers.constant(circuit, [choice.minimumRecords]);
+	const reaches = (cell: Numbers, upTo: Numbers) => isAtLeast(cell.minus(cellsOfRanks(upTo, minimum)), [0n]);
+	return isAtLeast(fromBelow.at([CELLS - 1]), needed)
+		.times(reaches(cells, fromBelow))
+		.times(reaches(cells.negated().plus(CELLS - 1), fromAbove));
 }
 
-function cellCounts(records: QueryRecords, { column, bounds, where }: Choice, cells: number): Float64Array {
-	const counts = new Float64Array(cells);
+/** Returns for each cell its number of rows, and the numbers of persons whose lowest or highest value is in it. */
+function cellCounts(
+	records: QueryRecords,
+	choice: Choice,
+	cells: number,
+): Record<"counts" | "lowest" | "highest", Float64Array> {
+	const { column, bounds, where } = choice;
+	const [counts, lowest, highest] = [
+		new Float64Array(cells),
+		new Float64Array(cells),
+		new Float64Array(cells),
+	];
 	const meets = rowFilter(records, where, [column]);
 	const value = numberOf(records, column);
 	const [least, largest] = bounds;
-	for (let row = 0; row < records.dataset.rows; row++) {
-		if (!meets(row)) continue;
-		const share = (clamp(value(row), bounds) - least) / (largest - least);
-		counts[Math.min(cells - 1, Math.floor(share * cells))]! += 1;
+	for (const rows of countedRows(records.dataset, choice, oneCell(meets))) {
+		let [low, high] = [cells - 1, 0];
+		for (const row of rows) {
+			const share = (clamp(value(row), bounds) - least) / (largest - least);
+			const cell = Math.min(cells - 1, Math.floor(share * cells));
+			counts[cell]! += 1;
+			low = Math.min(low, cell);
+			high = Math.max(high, cell);
+		}
+		lowest[low]! += 1;
+		highest[high]! += 1;
 	}
-	return counts;
+	return { counts, lowest, highest };
 }
 
 function treeOf(counts: Float64Array): Float64Array {

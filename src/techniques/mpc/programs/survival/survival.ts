@@ -45,10 +45,11 @@ export const survival: Program<SurvivalChoice> = {
 			circuit.output("noisedEnds", circuit.noised("ends", ends, UNITS));
 		},
 	],
-	inputs: (choice, records, names) =>
-		names.includes("ends")
-			? { ends: localEnds(choice, records, true) }
-			: countInputs("fineEnds", localEnds(choice, records, false)),
+	inputs: (choice, records, names) => {
+		if (names.includes("ends")) return { ends: localEnds(choice, records, true).ends };
+		const { ends, lastEnds } = localEnds(choice, records, false);
+		return { ...countInputs("fineEnds", ends), ...countInputs("lastEnds", lastEnds, "persons") };
+	},
 	revealed,
 	result(choice, opened) {
 		// Earlier versions stored `ends` and `curves`.

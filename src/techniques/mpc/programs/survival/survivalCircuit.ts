@@ -32,7 +32,11 @@ export function openCurves(circuit: StageCircuit, choice: SurvivalChoice): void 
 		ends.at(each.map((index) => index + (2 * Math.floor(index / cells) + kind) * cells)),
 	) as [Numbers, Numbers, Numbers];
 	const backwards = each.map((index) => index - 2 * (index % cells) + cells - 1);
-	const atRisk = counts(prefixSums(events.plus(atEnd).plus(inside).at(backwards), cells).at(backwards));
+	const remaining = (leaving: Numbers) => counts(prefixSums(leaving.at(backwards), cells).at(backwards));
+	const atRisk = remaining(events.plus(atEnd).plus(inside));
+	const persons = choice.byPerson
+		? remaining(sumOfCounts(circuit, "lastEnds", groups * cells, capOf(choice), "persons"))
+		: undefined;
 
 	const atPoints = (cellOf: (point: number) => number) =>
 		indices(groups).flatMap((group) => indices(points).map((point) => group * cells + cellOf(point)));
@@ -43,14 +47,14 @@ export function openCurves(circuit: StageCircuit, choice: SurvivalChoice): void 
 	// The true curve lies between these two, in which a cell's censorings either all follow its events or all
 	// precede them.
 	const [upper, lower] = [curvesAmong(atRisk), curvesAmong(counts(atRisk.minus(inside)))];
-	const entering = atRisk.at(atPoints((point) => Math.max(0, (point - 1) * parts + 1)));
+	const entering = (persons ?? atRisk).at(atPoints((point) => Math.max(0, (point - 1) * parts + 1)));
 	const shown = isAtLeast(entering, [BigInt(choice.minimumRecords)]);
 	// Add 1 to the curve, so that 0 marks a hidden value.
 	circuit.output("survival", nearest(upper.plus(1).times(shown), CURVE_BITS).vector);
 	const threshold = BigInt(Math.round(MAX_AMBIGUITY * 2 ** WORKING_BITS));
 	const ambiguous = isAtLeast(upper.minus(lower), [threshold]).times(shown).sum();
 	circuit.output("isAmbiguous", isAtLeast(ambiguous, [1n]).vector);
-	if (groups === 2) openLogRank(circuit, events, atRisk, choice.minimumRecords);
+	if (groups === 2) openLogRank(circuit, events, atRisk, persons, choice.minimumRecords);
 }
 
 /** Returns the fractional bits of the log-rank test's excess events, given the total number of records. */
@@ -62,8 +66,15 @@ export function surplusBits(records: number): number {
  * The log-rank test (Mantel 1966). It compares the first group's events with their expected number, the sum
  * of d n1 / n over all intervals. The difference is measured in standard deviations, where the variance is
  * the sum of d (n1 / n) (1 - n1 / n) (n - d) / (n - 1).
+ * @param persons the persons at risk, if the minimum counts them
  */
-function openLogRank(circuit: StageCircuit, events: Numbers, atRisk: Numbers, minimumRecords: number): void {
+function openLogRank(
+	circuit: StageCircuit,
+	events: Numbers,
+	atRisk: Numbers,
+	persons: Numbers | undefined,
+	minimumRecords: number,
+): void {
 	const intervals = events.length / 2;
 	const [ownEvents, otherEvents] = [events.slice(0, intervals), events.slice(intervals)];
 	const [ownAtRisk, otherAtRisk] = [atRisk.slice(0, intervals), atRisk.slice(intervals)];
@@ -92,7 +103,8 @@ function openLogRank(circuit: StageCircuit, events: Numbers, atRisk: Numbers, mi
 		.times(rounded, 2 * bits)
 		.plus(variance.times(varies, 2 * bits))
 		.within(0, 2 * most ** 2);
-	const enough = isAtLeast(Numbers.join([ownAtRisk.at([0]), otherAtRisk.at([0])]), [BigInt(minimumRecords)]);
+	const sizes = persons?.at([0, intervals]) ?? Numbers.join([ownAtRisk.at([0]), otherAtRisk.at([0])]);
+	const enough = isAtLeast(sizes, [BigInt(minimumRecords)]);
 	const isDefined = enough
 		.at([0])
 		.times(enough.at([1]))

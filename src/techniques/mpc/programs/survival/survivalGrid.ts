@@ -2,7 +2,9 @@
  * The time grid of a survival curve. Cell 0 holds time 0, and cell k the times above k - 1 widths and up to k widths, so
  * the product up to cell k is the curve at k widths. Within a cell, events count before censorings.
  */
+
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
+import { countedRows } from "../common/countedRows.ts";
 import type { SurvivalChoice } from "./survivalKeys.ts";
 
 /** An exact job divides its steps until all groups together have about this many cells. */
@@ -39,12 +41,17 @@ export function groupsOf({ by }: SurvivalChoice): readonly string[] {
  * Counts an organization's records that end in each group, kind and cell. The kinds are events, censorings at
  * the end of a cell, and censorings inside it. A noised job has no third kind: it moves those to the nearer
  * end, which is the actuarial estimate on average. Records that are observed beyond the last time are
- * censored there.
+ * censored there. `lastEnds` counts, by group and cell, the persons whose last record in that group ends there.
  */
-export function localEnds(choice: SurvivalChoice, records: QueryRecords, isNoised: boolean): Float64Array {
+export function localEnds(
+	choice: SurvivalChoice,
+	records: QueryRecords,
+	isNoised: boolean,
+): Record<"ends" | "lastEnds", Float64Array> {
 	const { parts, cells } = gridOf(choice, isNoised);
 	const kinds = isNoised ? 2 : 3;
 	const ends = new Float64Array(groupsOf(choice).length * kinds * cells);
+	const lastEnds = new Float64Array(groupsOf(choice).length * cells);
 	const meets = rowFilter(records, choice.where, [choice.time, choice.event.column]);
 	const time = numberOf(records, choice.time);
 	const happened = rowFilter(records, [choice.event]);
@@ -57,10 +64,15 @@ export function localEnds(choice: SurvivalChoice, records: QueryRecords, isNoise
 		if (isNoised) return [1, Math.round(widths)];
 		return [widths * (1 + TIME_TOLERANCE) >= cell ? 1 : 2, cell];
 	};
-	for (let row = 0; row < records.dataset.rows; row++) {
-		if (!meets(row) || group(row) < 0) continue;
-		const [kind, cell] = endOf(row);
-		ends[(kinds * group(row) + kind) * cells + cell]! += 1;
+	for (const rows of countedRows(records.dataset, choice, (row) => (meets(row) ? group(row) : -1))) {
+		const lastCells = new Map<number, number>();
+		for (const row of rows) {
+			const own = group(row);
+			const [kind, cell] = endOf(row);
+			ends[(kinds * own + kind) * cells + cell]! += 1;
+			lastCells.set(own, Math.max(cell, lastCells.get(own) ?? 0));
+		}
+		for (const [own, cell] of lastCells) lastEnds[own * cells + cell]! += 1;
 	}
-	return ends;
+	return { ends, lastEnds };
 }

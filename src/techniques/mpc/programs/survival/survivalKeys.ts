@@ -1,6 +1,8 @@
 /** The job file keys of the `survival` program. */
+
 import { z } from "zod";
 import { categoricalSchema, columnName } from "../../../queries/spec.ts";
+import type { PersonKeys } from "../common/countedRows.ts";
 import { groupKeys } from "../common/recordGroups.ts";
 
 const MAX_INTERVALS = 512;
@@ -35,4 +37,4 @@ export const survivalSchema = z
 		),
 	})
 	.refine(({ until, step }) => until / step < MAX_INTERVALS, `at most ${MAX_INTERVALS} intervals`);
-export type SurvivalChoice = z.infer<typeof survivalSchema>;
+export type SurvivalChoice = z.infer<typeof survivalSchema> & PersonKeys;

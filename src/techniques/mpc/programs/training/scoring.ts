@@ -175,6 +175,9 @@ function scoredRows(choice: Choice, records: QueryRecords, description: DatasetS
 	const chosen = indices(records.dataset.rows).filter(
 		rowFilter(records, choice.scored.where, measuredFeatures(choice)),
 	);
+	// Scores are numbered in the order of the file, which grouping by person changes.
+	const { sourceRows } = records.dataset;
+	if (sourceRows !== undefined) chosen.sort((one, other) => sourceRows[one]! - sourceRows[other]!);
 	requireRoom(chosen.length, { key: "program.recordsPerSite", records: cap });
 	const rows = new Float64Array(cap * width);
 	for (const [index, row] of chosen.entries()) {

@@ -2,6 +2,7 @@
  * Training rows as organizations share them: scaled to [-1, 1] by public bounds, and padded to the same
  * number at each organization.
  */
+
 import { z } from "zod";
 import { AlthingError } from "../../../../../crypto/error.ts";
 import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
@@ -16,6 +17,7 @@ import { Numbers } from "../../arithmetic/numbers.ts";
 import { MAX_SHARED_ROWS, requireRoom, sharedRowCap } from "../../recordCaps.ts";
 import { type Revealed, ROUNDING_TRACE } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
+import { countedRows, oneCell, type PersonKeys } from "../common/countedRows.ts";
 import { type Measure, measures } from "../common/localMoments.ts";
 import { deviationOf } from "../common/recordGroups.ts";
 
@@ -40,10 +42,12 @@ export const trainingKeys = {
 		.min(0)
 		.max(0.5)
 		.default(0.2)
-		.describe("fraction of the rows in the test set; with 0, no accuracy is reported"),
+		.describe(
+			"fraction of the rows in the test set, which holds whole persons if the schema names a person; with 0, no accuracy is reported",
+		),
 };
 
-export interface TrainingChoice {
+export interface TrainingChoice extends PersonKeys {
 	readonly features?: readonly Measure[] | undefined;
 	readonly where: readonly Condition[];
 	readonly recordsPerSite?: number | undefined;
@@ -63,15 +67,18 @@ export function hasFullBatches({
 	return recordsPerSite === undefined || batches * MIN_BATCH_ROWS <= recordsPerSite;
 }
 
-/** Returns one organization's numbers of training and test rows. */
-export function rowsOf({ recordsPerSite, heldOut, batches = 1 }: TrainingChoice): {
+/** Returns one organization's cap on records, and the numbers of rows that it shares, padding included. */
+export function rowsOf({ recordsPerSite, heldOut, batches = 1, byPerson }: TrainingChoice): {
+	readonly cap: number;
 	readonly all: number;
 	readonly training: number;
 	readonly testing: number;
 } {
-	const all = Math.max(sharedRowCap(recordsPerSite), batches * MIN_BATCH_ROWS);
-	const testing = Math.floor(all * heldOut);
-	return { all, training: all - testing, testing };
+	const cap = Math.max(sharedRowCap(recordsPerSite), batches * MIN_BATCH_ROWS);
+	const testing = Math.floor(cap * heldOut);
+	// Whole persons may not fill the test set, so the training set needs room for every row.
+	const training = byPerson ? cap : cap - testing;
+	return { cap, all: training + testing, training, testing };
 }
 
 /**
@@ -155,12 +162,14 @@ export function localRows(
 	const read = featureReader(records, choice, description);
 	const width = featureNames(choice, description).length + 1;
 	const matches = rowFilter(records, choice.where, measuredFeatures(choice));
-	const chosen = publicPermutation(records.dataset.rows, ORDER_SEED).filter(
-		(row) => matches(row) && hasTarget(row),
-	);
+	const isUsed = (row: number) => matches(row) && hasTarget(row);
+	const chosen = publicPermutation(records.dataset.rows, ORDER_SEED).filter(isUsed);
 	const rows = rowsOf(choice);
-	requireRoom(chosen.length, { key: "program.recordsPerSite", records: rows.all });
-	const tested = Math.floor((chosen.length * rows.testing) / rows.all);
+	requireRoom(chosen.length, { key: "program.recordsPerSite", records: rows.cap });
+	const testRows = Math.floor((chosen.length * rows.testing) / rows.cap);
+	const tested = choice.byPerson
+		? wholePersons([...countedRows(records.dataset, choice, oneCell(isUsed))], testRows)
+		: new Set(chosen.slice(0, testRows));
 	const shared = (some: readonly number[], room: number) => {
 		const features = new Float64Array(room * width);
 		const wanted = new Float64Array(room * outputs);
@@ -174,9 +183,23 @@ export function localRows(
 		}
 		return [features, wanted] as const;
 	};
-	const [training, trainingTargets] = shared(chosen.slice(tested), rows.training);
-	const [testing, testingTargets] = shared(chosen.slice(0, tested), rows.testing);
+	const [training, trainingTargets] = shared(
+		chosen.filter((row) => !tested.has(row)),
+		rows.training,
+	);
+	const [testing, testingTargets] = shared(
+		chosen.filter((row) => tested.has(row)),
+		rows.testing,
+	);
 	return { training, trainingTargets, testing, testingTargets };
+}
+
+/** Takes the rows of each person who still fits within `maxRows`, in the fixed shuffle. */
+function wholePersons(persons: readonly (readonly number[])[], maxRows: number): ReadonlySet<number> {
+	const taken = new Set<number>();
+	for (const person of publicPermutation(persons.length, ORDER_SEED))
+		if (taken.size + persons[person]!.length <= maxRows) for (const row of persons[person]!) taken.add(row);
+	return taken;
 }
 
 /** Describes what a training program opens in addition to its model. */
