@@ -7,6 +7,7 @@ import type { RegisterService } from "./compliance/registers.ts";
 import type { ReportService } from "./compliance/reports.ts";
 import type { BudgetService } from "./data/budget.ts";
 import type { DataService } from "./data/datasets.ts";
+import type { OfferService } from "./data/offers.ts";
 import type { PrivacyService } from "./data/privacy.ts";
 import type { QueryService } from "./data/queries.ts";
 import type { TuningService } from "./data/tuning.ts";
@@ -34,6 +35,7 @@ export interface Services {
 	readonly auditProofs: AuditProofService;
 	readonly keys: KeyService;
 	readonly data: DataService;
+	readonly offers: OfferService;
 	readonly jobs: JobService;
 	readonly models: ModelService;
 	readonly evaluations: EvaluationService;

@@ -5,6 +5,8 @@
 
 import { join } from "node:path";
 import { Reconciliation } from "../audit/messages/reconciliation.ts";
+import { Offers } from "../data/offers/offers.ts";
+import { Publications } from "../data/offers/publications.ts";
 import { Federation } from "../federation/federation.ts";
 import { serveTime } from "../federation/memberClocks.ts";
 import type { Jobs } from "../jobs/jobs.ts";
@@ -21,6 +23,7 @@ export interface Membership extends Part {
 	readonly federation: Federation;
 	readonly keys: Keys;
 	readonly keyUses: KeyUses;
+	readonly offers: Offers;
 	/** Returns undefined while this node is not a member. */
 	readonly federatedJobs: () => Jobs | undefined;
 }
@@ -28,7 +31,8 @@ export interface Membership extends Part {
 export async function openFederation(node: NodeContext, local: LocalParts): Promise<Membership> {
 	const { config } = node;
 	const { checkpoints } = local.auditProofs;
-	const jobs = new FederatedJobs(node, local);
+	const offers = await openOffers(node, local);
+	const jobs = new FederatedJobs(node, local, offers);
 	// A member's callbacks run before `Federation.open` resolves.
 	let opened: Federation | undefined;
 	const { keys, keyUses } = createThresholdKey(node, local, jobs, () => opened);
@@ -49,12 +53,14 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 		onCharter: (version) => {
 			node.metrics.charterVersion.set(version);
 			checkpoints.charterChanged();
+			offers.charterChanged();
 			keys.charterChanged();
 			keyUses.charterChanged(version);
 		},
 		signatureOf: async (version) => keyUses.signatureOf({ kind: "charter", version }),
 		onMember: async (network, joined) => {
 			checkpoints.joined(network, joined);
+			offers.joined(network, joined);
 			await keys.open(network, joined);
 			await keyUses.open(network, joined);
 			serveTime(network, node.clock.nowMs);
@@ -62,6 +68,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 		},
 		onLeft: async () => {
 			checkpoints.left();
+			offers.left();
 			await keyUses.stop();
 			await keys.leave();
 			await jobs.leave();
@@ -74,9 +81,11 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 		federation,
 		keys,
 		keyUses,
+		offers,
 		federatedJobs: () => jobs.current,
 		async stop() {
 			await jobs.stop();
+			await offers.stop();
 			await keyUses.stop();
 			await keys.stop();
 			await federation.stop();
@@ -89,11 +98,13 @@ class FederatedJobs {
 	current: Jobs | undefined;
 	readonly #node: NodeContext;
 	readonly #local: LocalParts;
+	readonly #offers: Offers;
 	#reconciliation: Reconciliation | undefined;
 
-	constructor(node: NodeContext, local: LocalParts) {
+	constructor(node: NodeContext, local: LocalParts, offers: Offers) {
 		this.#node = node;
 		this.#local = local;
+		this.#offers = offers;
 	}
 
 	async start(network: Libp2pNetwork, federation: Federation, keyUses: KeyUses): Promise<void> {
@@ -116,6 +127,7 @@ class FederatedJobs {
 			charter: () => federation.chain?.head ?? chain.head,
 			charterByHash: (hash) => federation.charterByHash(hash),
 			beacons: keyUses.beacons,
+			offersOf: (peer) => this.#offers.offersOf(peer),
 		});
 	}
 
@@ -128,6 +140,18 @@ class FederatedJobs {
 		await this.stop();
 		this.current = undefined;
 	}
+}
+
+async function openOffers(node: NodeContext, { store, data: { datasets } }: LocalParts): Promise<Offers> {
+	return new Offers({
+		self: node.self.peer,
+		organization: node.config.organization.name,
+		datasets,
+		publications: await Publications.open(store, datasets),
+		log: node.log.child({ component: "offers" }),
+		publish: node.publish,
+		onFatal: node.fail,
+	});
 }
 
 function createThresholdKey(

@@ -63,6 +63,7 @@ export function servicesOf(
 		keys,
 		openings,
 		data: datasets,
+		offers: parts.membership.offers,
 		jobs,
 		models,
 		evaluations: new Evaluations({

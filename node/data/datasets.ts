@@ -67,6 +67,8 @@ interface NewDataset extends BudgetOverride, StatedFormats {
 	readonly accept?: boolean | undefined;
 }
 
+type RemovalListener = (name: string, actor: string | undefined) => Promise<void>;
+
 interface Reading {
 	readonly unread: UnreadDataset;
 	/** Null while the first pass is running. */
@@ -92,6 +94,7 @@ export class Datasets implements DataService {
 	/** Results of the first pass. They are exact, so only the operator may see them. */
 	readonly #summaries = new Map<string, DataSummary>();
 	readonly #index: RecordIndex;
+	readonly #removalListeners: RemovalListener[] = [];
 	/** Jobs on the same dataset share one copy of its records. */
 	readonly #shared = new SharedWhileHeld<SplitDataset>();
 
@@ -436,6 +439,12 @@ export class Datasets implements DataService {
 		]);
 		this.#known.delete(params.name);
 		this.#summaries.delete(params.name);
+		for (const listener of this.#removalListeners) await listener(params.name, actor);
+	}
+
+	/** Registers a listener that {@link remove} calls last, and waits for. */
+	onRemoved(listener: RemovalListener): void {
+		this.#removalListeners.push(listener);
 	}
 
 	/** @param summary exact counts, for the operator only */

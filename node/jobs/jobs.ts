@@ -48,6 +48,7 @@ import { RecordKeeping } from "./state/recordKeeping.ts";
 import { RoundHistory } from "./state/roundHistory.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
 import { judgeDraft } from "./status/jobCheck.ts";
+import { schemaFitOf } from "./status/schemaFit.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
 import { LocalWork } from "./tasks/localWork.ts";
 
@@ -297,7 +298,10 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	/** Returns this organization's verdict on a draft, with its cost. Throws as {@link submit} does. */
 	async judge(spec: JsonObject): Promise<JobCheck> {
-		return judgeDraft(await this.#drafts.draft(spec, this.#options.charter()), this.#decisions);
+		const { charter, datasets, offersOf } = this.#options;
+		const draft = await this.#drafts.draft(spec, charter());
+		const schemas = offersOf && schemaFitOf(draft, { own: datasets.get(draft.spec.data.set), offersOf });
+		return { ...(await judgeDraft(draft, this.#decisions)), ...(schemas && { schemas }) };
 	}
 
 	async keys(...[params, { caller }]: Parameters<JobService["keys"]>): ReturnType<JobService["keys"]> {

@@ -1,7 +1,8 @@
 /** The dependencies and limits that the daemon passes to the job service. */
-import type { SigningKey } from "../../crypto/primitives/identity.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { LeaderTiming } from "../../protocols/aggregation/index.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
+import type { OfferList } from "../../protocols/offers/offerList.ts";
 import type { Characteristics } from "../../src/jobs/keys/selectionChoice.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
 import type { Datasets } from "../data/datasets.ts";
@@ -42,6 +43,8 @@ export interface JobsOptions extends JobProgressOptions {
 	readonly charterByHash: (hash: Uint8Array) => Charter | undefined;
 	/** Beacons from the federation's key; absent for single-organization jobs. */
 	readonly beacons?: JobBeacons | undefined;
+	/** Returns a member's published schemas, if they are known; absent for single-organization jobs. */
+	readonly offersOf?: (peer: PeerId) => OfferList | undefined;
 	/** Journal records by kind, as read at start. */
 	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
 	/** Whether these are federation jobs or single-organization jobs. */

@@ -31,4 +31,5 @@ export {
 	startHash,
 	verifyProposal,
 } from "./messages.ts";
+export { acceptancesNeeded } from "./validity.ts";
 export { proposalAmong } from "./writeAhead.ts";

@@ -35,7 +35,7 @@ export interface StartRules {
 }
 
 /** Returns the number of acceptances that a start requires. */
-export function acceptancesNeeded({ electorate, minimumCohort }: StartRules): number {
+export function acceptancesNeeded({ electorate, minimumCohort }: Omit<StartRules, "proposal">): number {
 	return Math.max(quorum(electorate), minimumCohort);
 }
 

@@ -2,37 +2,74 @@
 import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
 import type { RegisteredSchema } from "./schema.ts";
 
+/** A part of a schema, such as `column age` or `label`, with both definitions as text. An absent one is left out. */
+export interface SchemaDifference {
+	readonly part: string;
+	readonly expected?: string;
+	readonly found?: string;
+}
+
 /** Whether two JSON values are equal, whatever the order of their keys and the Unicode form of their letters. */
 export function isSameValue(one: unknown, other: unknown): boolean {
 	return equalBytes(comparable(one), comparable(other));
 }
 
 function comparable(value: unknown): Uint8Array {
-	return encodeCanonical(JSON.parse(JSON.stringify(value ?? null).normalize("NFC")));
+	return encodeCanonical(JSON.parse(JSON.stringify(value ?? null), normalized));
 }
 
-/** Names the parts in which two schemas differ, such as `column age` or `label`. Empty if they are equal. */
-export function schemaDifferences(one: RegisteredSchema, other: RegisteredSchema): string[] {
-	const keys = new Set([...Object.keys(one), ...Object.keys(other)] as (keyof RegisteredSchema)[]);
-	const differing = [...keys].filter((key) => key !== "features" && !isSameValue(one[key], other[key]));
-	return [...featureDifferences(one, other), ...differing];
+/** Normalizes after parsing: in JSON text, an escape such as `\n` could merge with a combining mark after it. */
+function normalized(_key: string, value: unknown): unknown {
+	if (typeof value === "string") return value.normalize("NFC");
+	if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+	return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key.normalize("NFC"), inner]));
 }
 
-function featureDifferences(
-	{ features: one }: RegisteredSchema,
-	{ features: other }: RegisteredSchema,
-): string[] {
-	if (isSameValue(one, other)) return [];
-	if (!("columns" in one && "columns" in other)) return ["features"];
-	const [ours, theirs] = [one, other].map(
-		({ columns }) => new Map(columns.map((column) => [column.name, column])),
-	);
-	const names = new Set([...ours!.keys(), ...theirs!.keys()]);
-	const columns = [...names].filter((name) => !isSameValue(ours!.get(name), theirs!.get(name)));
-	const isReordered = columns.length === 0 && !isSameValue(one.columns, other.columns);
-	return [
-		...columns.map((name) => `column ${name}`),
-		...(isReordered ? ["the order of the columns"] : []),
-		...(one.scale === other.scale ? [] : ["features.scale"]),
+/** Returns the parts in which two schemas differ, columns first. Empty if they are equal. */
+export function schemaDifferences(expected: RegisteredSchema, found: RegisteredSchema): SchemaDifference[] {
+	const [one, other] = [partsOf(expected, found), partsOf(found, expected)];
+	const parts = [...new Set([...one.keys(), ...other.keys()])];
+	return parts
+		.filter((part) => !isSameValue(one.get(part), other.get(part)))
+		.sort((a, b) => Number(b.startsWith("column ")) - Number(a.startsWith("column ")))
+		.map((part) => ({
+			part,
+			...(one.has(part) ? { expected: textOf(one.get(part)) } : {}),
+			...(other.has(part) ? { found: textOf(other.get(part)) } : {}),
+		}));
+}
+
+/** Returns each part of a schema as text. */
+export function schemaParts(schema: RegisteredSchema): { readonly part: string; readonly value: string }[] {
+	return [...partsOf(schema)].map(([part, value]) => ({ part, value: textOf(value) }));
+}
+
+/** @param other adds the order of the columns that both schemas have as a part */
+function partsOf(schema: RegisteredSchema, other?: RegisteredSchema): Map<string, unknown> {
+	const { features, ...keys } = schema;
+	const { scale, ...unnamed } = features;
+	const columns = namedColumns(schema);
+	const others = other && namedColumns(other);
+	const parts: (readonly [string, unknown])[] = [
+		...[...columns].map(([name, column]) => [`column ${name}`, column] as const),
+		["the order of the columns", others && [...columns.keys()].filter((name) => others.has(name))],
+		["features", "columns" in features ? undefined : unnamed],
+		["features.scale", scale],
+		...Object.entries(keys),
 	];
+	return new Map(parts.filter(([, value]) => value !== undefined));
+}
+
+function namedColumns({ features }: RegisteredSchema): Map<string, object> {
+	const columns = "columns" in features ? features.columns : [];
+	return new Map(columns.map(({ name, ...column }) => [name.normalize("NFC"), column]));
+}
+
+/** Writes a part as in `number, bounds [0, 120], unit "years"`. Quotes keep a value apart from the text around it. */
+function textOf(value: unknown): string {
+	if (Array.isArray(value)) return `[${value.map(textOf).join(", ")}]`;
+	if (typeof value !== "object" || value === null) return JSON.stringify(value);
+	return Object.entries(value)
+		.map(([key, inner]) => (key === "kind" ? inner : `${key} ${textOf(inner)}`))
+		.join(", ");
 }

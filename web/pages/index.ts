@@ -8,6 +8,7 @@ import { AuditLog } from "./audit/AuditLog.tsx";
 import { Budgets } from "./budgets/Budgets.tsx";
 import { Compare } from "./compare/Compare.tsx";
 import { Compliance } from "./compliance/Compliance.tsx";
+import { Datasets } from "./datasets/Datasets.tsx";
 import { Jobs } from "./jobs/Jobs.tsx";
 import { Models } from "./models/Models.tsx";
 import { NewJob } from "./newJob/NewJob.tsx";
@@ -34,6 +35,7 @@ const privacy: PageEntry[] = [
 ];
 
 const learning: PageEntry[] = [
+	{ path: "datasets", title: "Datasets", needs: "data.offers", view: Datasets },
 	{ path: "jobs", title: "Jobs", needs: "job.list", view: Jobs },
 	{ path: "compare", title: "Compare", needs: "job.show", view: Compare },
 	{ path: "models", title: "Models", needs: "model.list", view: Models },

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { STEPS } from "../../../protocols/wait.ts";
 import { jsonObject, peerId } from "../common.ts";
+import { schemaFit } from "../data/offers.ts";
 import { jobDetail, jobSummary, unitFields } from "./jobs.ts";
 
 const count = z.int().nonnegative();
@@ -49,6 +50,8 @@ export const jobCheck = z.object({
 	),
 	/** The spec to pass to `job.submit`. Absent if there are problems. */
 	spec: jsonObject.optional(),
+	/** How the job fits the members' published schemas. Absent if it cannot be planned, or runs at one organization. */
+	schemas: schemaFit.optional(),
 	/** The cost if all members participate. Absent if the job cannot be planned. */
 	cost: z
 		.object({

@@ -6,6 +6,8 @@ import { parseInteger, sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, printable, table } from "../common/text.ts";
 import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
+import { federationDatasetsText } from "../data/offerText.ts";
+import { publishAdded, registerPublishing } from "../data/publishing.ts";
 
 export function registerData(program: Command, bind: Bind): void {
 	const data = program.command("data").description("manage this organization's datasets");
@@ -19,6 +21,7 @@ export function registerData(program: Command, bind: Bind): void {
 			credentials?: string;
 			sheet?: string;
 			accept?: true;
+			publish?: true;
 			capacity?: number;
 			safeHarbor?: true;
 			budgetOf?: string;
@@ -57,6 +60,7 @@ export function registerData(program: Command, bind: Bind): void {
 				"share this dataset's budget regardless of detected overlap, or pass the new name for a separate budget (admin only; requires --reason)",
 			)
 			.option("--reason <text>", "justification for --budget-of, recorded in the audit log")
+			.option("--publish", "publish the dataset's name and schema to the federation once it is registered")
 			.option("--accept", "register the data even if its values do not seem to match the schema"),
 		async ({ client, out }, [name = "", path = ""], options) => {
 			const { addDataset, namedSchema } = await import("../data/addDataset.ts");
@@ -80,6 +84,7 @@ export function registerData(program: Command, bind: Bind): void {
 				out.note(`Scanning all of ${path} once. The node continues if you interrupt this command.`),
 			);
 			for (const warning of added.warnings ?? []) out.note(`warning: ${warning}`);
+			if (options.publish) await publishAdded(node, name, out);
 			out.result(added, datasetText);
 		},
 	);
@@ -120,7 +125,16 @@ export function registerData(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind(data.command("ls").description("list datasets"), async ({ client, out }) => {
+	const ls = data
+		.command("ls")
+		.description("list datasets")
+		.option("--federation", "list the schemas that members publish, and where they differ");
+	bind<{ federation?: true }>(ls, async ({ client, out }, _, { federation }) => {
+		if (federation) {
+			const offers = await (await client()).call("data.offers", {});
+			out.result(offers, (found) => federationDatasetsText(found, out));
+			return;
+		}
 		const answer = await (await client()).call("data.list", {});
 		const hasPersons = answer.datasets.some(({ persons }) => persons !== undefined);
 		out.result(answer, ({ datasets }) =>
@@ -153,6 +167,8 @@ export function registerData(program: Command, bind: Bind): void {
 	bind(data.command("show <name>").description("show a dataset"), async ({ client, out }, [name = ""]) => {
 		out.result(await (await client()).call("data.show", { name }), datasetText);
 	});
+
+	registerPublishing(data, bind);
 
 	bind(
 		data

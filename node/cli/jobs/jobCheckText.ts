@@ -3,10 +3,11 @@ import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { Output } from "../common/output.ts";
 import { fields } from "../common/text.ts";
+import { schemaFitBlocks } from "../data/offerText.ts";
 import { costText, disclosureBlocks } from "./disclosureText.ts";
 
-/** Renders the job's disclosure statement and cost, if it can be planned, followed by its problems. */
-export function jobCheckText({ problems, cost }: JobCheck, out: Output): string {
+/** Renders the job's disclosure statement, cost and fit to members' schemas, if it can be planned, followed by its problems. */
+export function jobCheckText({ problems, cost, schemas }: JobCheck, out: Output): string {
 	const verdict =
 		problems.length === 0
 			? "This organization can submit the job. Other members decide for themselves. Nothing was proposed or spent."
@@ -19,7 +20,12 @@ export function jobCheckText({ problems, cost }: JobCheck, out: Output): string 
 		["Rounds", rounds],
 		...(budget === undefined ? [] : [["Cost here", costText(budget)] as const]),
 	]);
-	return [...disclosureBlocks(disclosure, out), costs, verdict].join("\n\n");
+	return [
+		...disclosureBlocks(disclosure, out),
+		costs,
+		...(schemas ? schemaFitBlocks(schemas) : []),
+		verdict,
+	].join("\n\n");
 }
 
 function problemText({ code, message, key }: JobCheck["problems"][number]): string {

@@ -17,6 +17,7 @@ import { keyMethods } from "./keys.ts";
 import { mlflowMethods } from "./mlflow.ts";
 import { modelMethods } from "./models.ts";
 import { nodeMethods } from "./node.ts";
+import { offerMethods } from "./offers.ts";
 import { openingMethods } from "./openings.ts";
 import { privacyMethods } from "./privacy.ts";
 import { queryMethods } from "./queries.ts";
@@ -32,6 +33,7 @@ const definitions = [
 	...federationMethods,
 	...keyMethods,
 	...dataMethods,
+	...offerMethods,
 	...jobMethods,
 	...modelMethods,
 	...evaluationMethods,

@@ -45,5 +45,7 @@ export const dataEntries = {
 			derivation,
 		})
 		.describe("Records are about to be read. For a job, this is logged each time it starts or resumes."),
+	"data.published": z.object({}).describe("A dataset's name and schema were published to the federation."),
+	"data.unpublished": z.object({}).describe("A published schema was withdrawn, or its dataset was removed."),
 	"data.removed": z.object({}).describe("A dataset was removed. Its budget is kept."),
 };

@@ -73,7 +73,8 @@ const MAX_NAMED_DIFFERENCES = 8;
 export function schemaMismatch({ data }: Specification, { description }: OwnRecords): Unfit | undefined {
 	const expected = data.description && registeredSchemaOf(data.description);
 	if (isSameValue(expected, description)) return undefined;
-	const differences = expected === undefined ? [] : schemaDifferences(expected, description);
+	const differences =
+		expected === undefined ? [] : schemaDifferences(expected, description).map(({ part }) => part);
 	const more = differences.length - MAX_NAMED_DIFFERENCES;
 	const named = [...differences.slice(0, MAX_NAMED_DIFFERENCES), ...(more > 0 ? [`${more} more`] : [])];
 	const where = named.length === 0 ? "" : ` (it differs in ${named.join(", ")})`;

@@ -15,6 +15,7 @@ export async function foundFederation(): Promise<Fleet> {
 		for (const node of fleet.nodes.slice(1)) await fleet.join(fleet.node(0), node);
 		await fleet.connected();
 		await fleet.addDigits();
+		for (const node of fleet.nodes.slice(1)) await node.call("data.publish", { name: "digits-8x8" });
 		return fleet;
 	} catch (error) {
 		await fleet.end();

@@ -66,6 +66,7 @@ async function everyPage(page: Page, client: RpcClient): Promise<string[]> {
 	const below = [
 		...proposed.map(({ id }) => `requests/${id}`),
 		"budgets/digits-8x8",
+		"datasets/digits-8x8",
 		"compliance/hipaa/HIPAA-S09",
 		`jobs/${completed.at(-1)}`,
 		`models/${completed.at(-1)}`,

@@ -308,6 +308,11 @@ export function fakeServices(): Fakes {
 			},
 			remove: async () => undefined,
 		},
+		offers: {
+			publish: async ({ name }) => ({ name, schema: {}, warnings: [] }),
+			unpublish: async () => undefined,
+			list: async () => ({ members: [], datasets: [] }),
+		},
 		jobs: {
 			submit: async ({ spec }, context) => {
 				note("submit", spec, context);

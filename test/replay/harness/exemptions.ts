@@ -18,7 +18,7 @@ const TIMING = [
 	// A position in the audit log.
 	/^alerts\.alerts\.\d+\.entry = /,
 	// Periodic work outside jobs.
-	/ sends (answer to )?(federation|keys|witnessing|audit\/messages|clock) /,
+	/ sends (answer to )?(federation|keys|witnessing|offers|audit\/messages|clock) /,
 	/^audit (log\.checkpoint|observed\.\w+|compliance\.changed)\./,
 ];
 

@@ -6,6 +6,7 @@ import { href, navigate } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import type { RpcError } from "../../rpc/error.ts";
 import type { ResultOf } from "../../rpc/types.ts";
+import { Differences } from "../datasets/Differences.tsx";
 import { DisclosedItems, privacyText } from "../jobs/Disclosure.tsx";
 import { labeledFacts } from "../jobs/settings.ts";
 
@@ -17,7 +18,7 @@ interface VerdictProps extends Omit<Check, "problems"> {
 	readonly isCurrent: boolean;
 }
 
-export function Verdict({ problems, notices, spec, cost, error, isCurrent }: VerdictProps) {
+export function Verdict({ problems, notices, spec, cost, schemas, error, isCurrent }: VerdictProps) {
 	const submit = async () => navigate(href(["jobs", (await call("job.submit", { spec: spec ?? {} })).id]));
 	const status = isCurrent ? (
 		<Status tone={spec ? "good" : "bad"}>
@@ -40,6 +41,7 @@ export function Verdict({ problems, notices, spec, cost, error, isCurrent }: Ver
 				</Notice>
 			))}
 			{cost && <Cost cost={cost} />}
+			{schemas && <Schemas {...schemas} />}
 			{cost?.disclosure && (
 				<details>
 					<summary>What this job reveals</summary>
@@ -62,6 +64,28 @@ export function Verdict({ problems, notices, spec, cost, error, isCurrent }: Ver
 				</Confirm>
 			</div>
 		</Section>
+	);
+}
+
+/** Never disables the submit button, because a member can lie about its schema. */
+function Schemas({ members, enough, summary }: NonNullable<Check["schemas"]>) {
+	const differs = members.some(({ fit }) => fit === "differs");
+	return (
+		<>
+			<Notice tone={differs ? "warning" : enough === "yes" ? "good" : "neutral"}>
+				{summary}
+				{members
+					.filter(({ fit }) => fit !== "matches")
+					.map(({ peer, organization, message }) => (
+						<div key={peer}>
+							{organization} {message}.
+						</div>
+					))}
+			</Notice>
+			{members.some(({ differences }) => differences) && (
+				<Differences reference="the job" members={members} />
+			)}
+		</>
 	);
 }
 

@@ -1,0 +1,88 @@
+/** Dataset discovery: the schemas that members publish, and how they compare. */
+import { z } from "zod";
+import type { CallContext } from "../call.ts";
+import { jsonObject, peerId, shortName } from "../common.ts";
+
+const member = z.object({
+	peer: peerId,
+	organization: z.string(),
+	/** Whether this is the caller's own organization. */
+	self: z.boolean(),
+});
+
+/** A part of a schema, such as `column age` or `label`, as text. A side that lacks the part is absent. */
+const difference = z.object({
+	part: z.string(),
+	expected: z.string().optional(),
+	found: z.string().optional(),
+});
+
+export const federationDatasets = z.object({
+	/** Empty if this node is not a member of a federation. */
+	members: z.array(
+		member.extend({
+			/** False until a valid list arrives: the member is offline, runs an older release, or sent an invalid one. */
+			known: z.boolean(),
+			/** If false, its offers may be out of date. */
+			connected: z.boolean(),
+		}),
+	),
+	datasets: z.array(
+		z.object({
+			name: shortName,
+			/** The holder whose schema the others are compared with: this organization, or one with the most common schema. */
+			reference: member,
+			/** The reference schema as text. Only if one dataset was requested. */
+			parts: z.array(z.object({ part: z.string(), value: z.string() })).optional(),
+			holders: z.array(
+				member.extend({
+					/** False only for this organization's own datasets. */
+					published: z.boolean(),
+					/** The unit of privacy that the schema implies. */
+					unit: z.enum(["record", "person"]),
+					differences: z.array(difference),
+					/** Only if one dataset was requested. */
+					schema: jsonObject.optional(),
+				}),
+			),
+		}),
+	),
+});
+
+export const publication = z.object({
+	name: shortName,
+	/** Exactly what the members receive, besides the name. */
+	schema: jsonObject,
+	warnings: z.array(z.string()),
+});
+
+/** How a job fits the members' published schemas. It is advice: members can lie, and they apply their own policies. */
+export const schemaFit = z.object({
+	members: z.array(
+		member.extend({
+			/** `not_needed`: the job reads none of its records. `unknown`: it has sent no valid list of offers. */
+			fit: z.enum(["matches", "differs", "unpublished", "unknown", "not_needed"]),
+			message: z.string(),
+			/** The differences from the job's schema, if the technique requires the same one. */
+			differences: z.array(difference).optional(),
+		}),
+	),
+	/** The least number of members that must accept the job. */
+	needed: z.int(),
+	/** Whether enough members remain. `unknown` if that depends on members without a published schema. */
+	enough: z.enum(["yes", "no", "unknown"]),
+	summary: z.string(),
+});
+
+export type FederationDatasets = z.infer<typeof federationDatasets>;
+export type Publication = z.infer<typeof publication>;
+export type SchemaFit = z.infer<typeof schemaFit>;
+
+export interface OfferService {
+	/** Throws `data.not_found`, `federation.not_member` or `offers.past_limit`. */
+	publish(params: { name: string }, context: CallContext): Promise<Publication>;
+	/** Throws `data.not_found`. Does nothing if the dataset is not published. */
+	unpublish(params: { name: string }, context: CallContext): Promise<void>;
+	/** Throws `data.not_found` if nobody is known to have the named dataset. */
+	list(params: { name?: string | undefined }): Promise<FederationDatasets>;
+}

@@ -1,0 +1,174 @@
+/** Dataset discovery: connects protocols/offers to the network, this organization's datasets and the RPC. */
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { CharterChain } from "../../../protocols/federation/index.ts";
+import { OfferExchange, type OffersChanged } from "../../../protocols/offers/exchange.ts";
+import { decodeOfferMessage, type OfferMessage } from "../../../protocols/offers/messages.ts";
+import { encodeOffers, type OfferList } from "../../../protocols/offers/offerList.ts";
+import type { CallContext, NewEvent } from "../../api/call.ts";
+import type { FederationDatasets, OfferService, Publication } from "../../api/data/offers.ts";
+import type { Logger } from "../../logging/logger.ts";
+import { MachineDriver } from "../../machineDriver.ts";
+import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
+import type { Datasets } from "../datasets.ts";
+import { comparedDatasets, publicationOf } from "./offerViews.ts";
+import type { Publications } from "./publications.ts";
+
+const CHANNEL = "offers";
+
+interface OffersOptions {
+	readonly self: PeerId;
+	readonly organization: string;
+	readonly datasets: Pick<Datasets, "list" | "require" | "onRemoved">;
+	readonly publications: Publications;
+	readonly log: Logger;
+	readonly publish: (event: NewEvent) => void;
+	readonly onFatal: (error: unknown) => void;
+}
+
+interface Membership {
+	readonly network: Pick<Libp2pNetwork, "send" | "onMessage" | "onPeerChange" | "peers" | "reportFault">;
+	readonly federation: { readonly chain: CharterChain | undefined };
+	readonly unsubscribe: readonly (() => void)[];
+}
+
+export class Offers implements OfferService {
+	readonly #options: OffersOptions;
+	readonly #machine = new OfferExchange(Date.now());
+	readonly #driver: MachineDriver<OfferMessage, never, never, OffersChanged, never>;
+	#membership: Membership | undefined;
+
+	constructor(options: OffersOptions) {
+		this.#options = options;
+		this.#driver = new MachineDriver(this.#machine, {
+			persist: async (record) => record,
+			execute: async (task) => task,
+			send: async (to, message) =>
+				this.#membership?.network.send(to, CHANNEL, { body: encodeCanonical(message) }),
+			onOutput: ({ member }) => this.#announce(member),
+			onFault: ({ peer, code }) => this.#onFault(peer, code),
+			onFatal: options.onFatal,
+			nowMs: () => performance.now(),
+		});
+		options.datasets.onRemoved((name, actor) => this.#withdraw(name, actor));
+	}
+
+	/** Returns another member's offers, or undefined if they are unknown. */
+	offersOf(peer: PeerId): OfferList | undefined {
+		return this.#machine.offersOf(peer);
+	}
+
+	async publish({ name }: { name: string }, { caller }: CallContext): Promise<Publication> {
+		const { datasets, publications } = this.#options;
+		const dataset = datasets.require(name);
+		if (this.#chain === undefined)
+			throw new AlthingError(
+				"federation.not_member",
+				"This node is not a member of a federation. Join one, and then publish the schema.",
+			);
+		await publications.add(name, this.#chain.federationId, caller.tokenName);
+		this.#ownChanged();
+		return publicationOf(dataset);
+	}
+
+	async unpublish({ name }: { name: string }, { caller }: CallContext): Promise<void> {
+		this.#options.datasets.require(name);
+		await this.#withdraw(name, caller.tokenName);
+	}
+
+	async list({ name }: { name?: string | undefined }): Promise<FederationDatasets> {
+		const { self, organization, datasets } = this.#options;
+		const own = new Map(
+			(await datasets.list()).map(({ name }) => [name, datasets.require(name).description]),
+		);
+		const links = this.#membership?.network.peers() ?? [];
+		const connected = new Set([self, ...links.filter((link) => link.connected).map(({ peer }) => peer)]);
+		const members = (this.#chain?.head.members ?? []).map(({ peer, organization }) => ({
+			peer,
+			organization,
+			self: peer === self,
+		}));
+		const holdings = [
+			{ member: members.find((one) => one.self) ?? { peer: self, organization, self: true }, schemas: own },
+			...members.map((member) => ({ member, schemas: this.offersOf(member.peer) })),
+		];
+		return {
+			members: members.map((member) => ({
+				...member,
+				known: member.self || this.offersOf(member.peer) !== undefined,
+				connected: connected.has(member.peer),
+			})),
+			datasets: comparedDatasets(holdings, this.#own(), name),
+		};
+	}
+
+	joined(network: Membership["network"], federation: Membership["federation"]): void {
+		const unsubscribe = [
+			network.onMessage(CHANNEL, (from, _channel, { body }) => this.#receive(from, body)),
+			network.onPeerChange((peer, isConnected) => {
+				if (isConnected) this.#driver.step((nowMs) => this.#machine.linked(peer, nowMs));
+			}),
+		];
+		this.#membership = { network, federation, unsubscribe };
+		this.#driver.step(() => this.#machine.publish(encodeOffers(this.#own())));
+		this.charterChanged();
+	}
+
+	charterChanged(): void {
+		const peers = this.#chain?.head.members.map(({ peer }) => peer) ?? [];
+		const others = peers.filter((peer) => peer !== this.#options.self);
+		this.#driver.step((nowMs) => this.#machine.membersChanged(others, nowMs));
+	}
+
+	left(): void {
+		for (const unsubscribe of this.#membership?.unsubscribe ?? []) unsubscribe();
+		this.#membership = undefined;
+		this.charterChanged();
+	}
+
+	async stop(): Promise<void> {
+		await this.#driver.stop();
+		this.left();
+	}
+
+	get #chain(): CharterChain | undefined {
+		return this.#membership?.federation.chain;
+	}
+
+	#own(): OfferList {
+		return this.#options.publications.offersTo(this.#chain?.federationId);
+	}
+
+	async #withdraw(name: string, actor: string | undefined): Promise<void> {
+		await this.#options.publications.withdraw(name, actor);
+		this.#ownChanged();
+	}
+
+	#ownChanged(): void {
+		this.#driver.step(() => this.#machine.publish(encodeOffers(this.#own())));
+	}
+
+	#announce(peer: PeerId): void {
+		this.#options.publish({
+			type: "data.offers",
+			data: { peer, message: "A member's list of published schemas was updated." },
+		});
+	}
+
+	#receive(from: PeerId, body: Uint8Array): void {
+		try {
+			const message = decodeOfferMessage(body);
+			// If the queue is full the message is dropped, and the next refresh repairs the loss.
+			this.#driver.deliver(body.length, (nowMs) => this.#machine.receive(from, message, nowMs));
+		} catch (error) {
+			if (!(error instanceof AlthingError)) throw error;
+			this.#onFault(from, error.code);
+		}
+	}
+
+	#onFault(peer: PeerId, code: string): void {
+		this.#membership?.network.reportFault(peer, code);
+		this.#options.log.warn({ peer, code }, "a member sent an invalid message about its published schemas");
+	}
+}

@@ -1,0 +1,81 @@
+/** The durable record of which datasets this organization has published. */
+import { z } from "zod";
+import { encodeOffers, type OfferList } from "../../../protocols/offers/offerList.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import type { Collection, Store } from "../../store/index.ts";
+import type { Datasets } from "../datasets.ts";
+
+/** Consent covers one registration and one federation, so it does not pass to a dataset that reuses the name. */
+const consentSchema = z.strictObject({ addedAt: z.string(), federationId: z.string() });
+type Consent = z.infer<typeof consentSchema>;
+
+export class Publications {
+	readonly #collection: Collection<Consent>;
+	readonly #audit: AuditLog;
+	readonly #datasets: Pick<Datasets, "get" | "require">;
+	readonly #consents = new Map<string, Consent>();
+	#last: Promise<unknown> = Promise.resolve();
+
+	private constructor(
+		store: Pick<Store, "collection" | "audit">,
+		datasets: Pick<Datasets, "get" | "require">,
+	) {
+		this.#collection = store.collection("publications", consentSchema);
+		this.#audit = store.audit;
+		this.#datasets = datasets;
+	}
+
+	static async open(
+		store: Pick<Store, "collection" | "audit">,
+		datasets: Pick<Datasets, "get" | "require">,
+	): Promise<Publications> {
+		const opened = new Publications(store, datasets);
+		for await (const [name, consent] of opened.#collection.entries()) opened.#consents.set(name, consent);
+		// Completes a removal that a crash interrupted.
+		for (const [name, { addedAt }] of opened.#consents)
+			if (datasets.get(name)?.addedAt !== addedAt) await opened.withdraw(name, undefined);
+		return opened;
+	}
+
+	offersTo(federationId: string | undefined): OfferList {
+		return new Map(
+			[...this.#consents].flatMap(([name, consent]) => {
+				const dataset = this.#datasets.get(name);
+				const isOffered = dataset?.addedAt === consent.addedAt && consent.federationId === federationId;
+				return isOffered ? [[name, dataset.description] as const] : [];
+			}),
+		);
+	}
+
+	/** @throws AlthingError `data.not_found`, `offers.past_limit` */
+	add(name: string, federationId: string, actor: string | undefined): Promise<void> {
+		return this.#inTurn(async () => {
+			const { addedAt, description } = this.#datasets.require(name);
+			const offers = this.offersTo(federationId);
+			if (offers.has(name)) return;
+			// Refuses a list that the members would refuse.
+			encodeOffers(new Map([...offers, [name, description]]));
+			// Logged first, so that no schema leaves without an entry.
+			await this.#audit.append({ type: "data.published", actor, dataset: name, facts: {} });
+			await this.#collection.put(name, { addedAt, federationId });
+			this.#consents.set(name, { addedAt, federationId });
+		});
+	}
+
+	withdraw(name: string, actor: string | undefined): Promise<void> {
+		return this.#inTurn(async () => {
+			if (!this.#consents.has(name)) return;
+			// Logged last, so that the log never calls a schema withdrawn while it is offered.
+			await this.#collection.delete(name);
+			this.#consents.delete(name);
+			await this.#audit.append({ type: "data.unpublished", actor, dataset: name, facts: {} });
+		});
+	}
+
+	/** Concurrent changes could exceed the limits together. */
+	#inTurn(change: () => Promise<void>): Promise<void> {
+		const turn = this.#last.then(change);
+		this.#last = turn.catch(() => undefined);
+		return turn;
+	}
+}

@@ -1,0 +1,43 @@
+/** The `data.*` methods for discovery: publishing schemas, and listing those of the federation. */
+import { z } from "zod";
+import { shortName } from "../../api/common.ts";
+import { federationDatasets, publication } from "../../api/data/offers.ts";
+import { defineMethod } from "../registry.ts";
+
+const named = z.strictObject({ name: shortName });
+
+export const offerMethods = [
+	defineMethod({
+		name: "data.publish",
+		summary: "Publish a dataset's name and public schema to the current and future members of the federation",
+		roles: ["privacy_officer"],
+		params: named,
+		result: publication,
+		errors: ["data.not_found", "federation.not_member", "offers.past_limit"],
+		handler: (context, params) => context.services.offers.publish(params, context),
+	}),
+	defineMethod({
+		name: "data.unpublish",
+		summary: "Withdraw a published schema; members may have kept a copy",
+		roles: ["privacy_officer"],
+		params: named,
+		result: z.object({}),
+		errors: ["data.not_found"],
+		handler: async (context, params) => {
+			await context.services.offers.unpublish(params, context);
+			return {};
+		},
+	}),
+	defineMethod({
+		name: "data.offers",
+		summary:
+			"List this organization's datasets and those that members publish, and where their schemas differ",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: z.strictObject({
+			name: shortName.optional().describe("Lists only this dataset, with its schemas"),
+		}),
+		result: federationDatasets,
+		errors: ["data.not_found"],
+		handler: (context, params) => context.services.offers.list(params),
+	}),
+] as const;
