@@ -2,17 +2,14 @@
 import { currentRecorder } from "../../privacy/mechanisms/recording.ts";
 import { type Dataset, gather } from "../dataset.ts";
 import { drawRows, personCount } from "../persons/drawRows.ts";
-import { poissonSample, sampleRecords } from "./poissonSampling.ts";
+import type { Rows } from "./plannedBatches.ts";
+import { poissonSample } from "./poissonSampling.ts";
 
 /** Returns the ascending indices of a Poisson sample of the examples. */
-export function sampleExamples(dataset: Dataset, samplingProbability: number): Int32Array {
-	const { personStarts } = dataset;
-	if (personStarts === undefined) return sampleRecords(dataset, samplingProbability);
-	// The replay audit keys a person's coin by their first row.
-	const firstRows = () => gather(dataset, Int32Array.from(personStarts.subarray(0, -1)));
+export function sampleExamples(records: Rows, samplingProbability: number): Int32Array {
 	return (
-		currentRecorder()?.sample(firstRows(), samplingProbability) ??
-		poissonSample(personCount(dataset), samplingProbability)
+		currentRecorder()?.sample(records, samplingProbability, records.personStarts) ??
+		poissonSample(personCount(records), samplingProbability)
 	);
 }
 

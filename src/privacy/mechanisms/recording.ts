@@ -36,8 +36,11 @@ export interface SampledRecords {
 export interface Recorder {
 	/** Returns the mechanism's output, either from `draw` or from a recording. */
 	mechanism<Output>(mechanism: Mechanism, input: ArrayLike<number>, draw: () => Output): Output;
-	/** @returns ascending indices of a Poisson sample whose coins are keyed by record */
-	sample(records: SampledRecords, samplingProbability: number): Int32Array;
+	/**
+	 * @param personStarts present if the sample is of persons. See `Dataset.personStarts`
+	 * @returns ascending indices of a Poisson sample whose coins are keyed by record or person
+	 */
+	sample(records: SampledRecords, samplingProbability: number, personStarts?: Uint32Array): Int32Array;
 }
 
 let recorder: Recorder | undefined;

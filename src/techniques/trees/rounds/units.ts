@@ -29,8 +29,7 @@ export function forEachUnit(
 	const { personStarts } = records;
 	if (personStarts === undefined) throw noPerson();
 	const persons = personCount(records);
-	const sample =
-		samplingRate < 1 ? sampleExamples({ ...records, columns: [], labelNames: [] }, samplingRate) : undefined;
+	const sample = samplingRate < 1 ? sampleExamples(records, samplingRate) : undefined;
 	for (let i = 0; i < (sample?.length ?? persons); i++)
 		visit(drawRows(personStarts, sample?.[i] ?? i, person.rowsPerPerson));
 }
