@@ -22,14 +22,14 @@ describe("the comparison of mechanisms", () => {
 		["l0", 2 / 5],
 	] as const)("measures distances in the norm %s", (norm, ratio) => {
 		const mechanism = { ...SUM, norm };
-		const compared = compareTapes(tapeOf(mechanism, [0, 0, 1]), tapeOf(mechanism, [3, -4, 1]), 0, 1);
+		const compared = compareTapes(tapeOf(mechanism, [0, 0, 1]), tapeOf(mechanism, [3, -4, 1]), [0], 1);
 		expect(compared.largestRatio).toBeCloseTo(ratio, 12);
 		expect(compared.violations).toHaveLength(ratio > 1 ? 1 : 0);
 	});
 
 	it("adds up the distances within a pool", () => {
 		const compare = (mechanism: Mechanism) =>
-			compareTapes(tapeOf(mechanism, [0], [0]), tapeOf(mechanism, [4], [4]), 0, 1).violations;
+			compareTapes(tapeOf(mechanism, [0], [0]), tapeOf(mechanism, [4], [4]), [0], 1).violations;
 		expect(compare(SUM)).toEqual([]);
 		expect(compare({ ...SUM, pool: "epoch" })).toHaveLength(1);
 	});
@@ -41,8 +41,8 @@ describe("the comparison of mechanisms", () => {
 			tapeOf({ ...SUM, parameter: 9 }, [0]),
 			tapeOf(SUM, [Number.NaN]),
 		])
-			expect(compareTapes(recorded, replayed, 0, 1).violations).toHaveLength(1);
-		expect(compareTapes(recorded, tapeOf(SUM, [1]), 1, 1).violations).toHaveLength(1);
+			expect(compareTapes(recorded, replayed, [0], 1).violations).toHaveLength(1);
+		expect(compareTapes(recorded, tapeOf(SUM, [1]), [1], 1).violations).toHaveLength(1);
 	});
 });
 

@@ -73,6 +73,7 @@ try {
 					largestRatio: 0,
 					runs: 0,
 					techniques: [],
+					personTechniques: [],
 					findings,
 				};
 			});

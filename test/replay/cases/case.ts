@@ -8,6 +8,10 @@ export interface Case extends Membership {
 	readonly tables: Tables;
 	/** The node whose dataset is replaced by its neighbours. */
 	readonly changed: number;
+	/** 2 where a person is added at that node and at the next one. Such a job must not sample. */
+	readonly sites: 1 | 2;
+	/** Each neighbor must move the input of a mechanism. Otherwise the job may have ignored what was added. */
+	readonly mustMove: boolean;
 	/** The job joins the nodes' records by key, and discloses their intersection. */
 	readonly isJoined: boolean;
 	/** 2 where the unit of privacy is an organization: changing one record replaces that unit. */
@@ -34,6 +38,8 @@ const USUAL = {
 	members: 3,
 	corrupt: 0,
 	changed: 0,
+	sites: 1,
+	mustMove: false,
 	isJoined: false,
 	steps: 1,
 	movesShares: true,

@@ -5,7 +5,7 @@ import { clinic } from "./tables.ts";
 const [inMemory, streamed] = [clinic(), clinic("class", { stream: true })];
 const budget = { epsilon: 4, delta: 1e-6 };
 const shared = { mechanism: "distributed_gaussian", ...budget };
-const EXTREME = { only: /extreme/ };
+const EXTREME = { only: /extreme/, mustMove: true };
 
 const where = "abs(age) > 1000";
 const derive = [

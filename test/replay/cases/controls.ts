@@ -4,7 +4,7 @@ import { gather } from "../../../src/data/dataset.ts";
 import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
 import { RECORD_CAP } from "../harness/neighbours.ts";
 import { type Case, caseOf, jobCase } from "./case.ts";
-import { clinic } from "./tables.ts";
+import { clinic, withPersons } from "./tables.ts";
 
 const tables = clinic();
 
@@ -36,6 +36,15 @@ const histogram = {
 	privacy: { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 },
 };
 
+const perPerson = {
+	name: "audited",
+	technique: "differential_privacy",
+	data: { set: "clinic" },
+	model: { kind: "multilayer_perceptron", hidden: [4] },
+	training: { algorithm: "fedsgd", rounds: 1, expectedBatch: 40 },
+	privacy: { ...histogram.privacy, unit: "person", samplingRate: 0.5, clippingNorm: 0.1 },
+};
+
 export const CONTROLS: readonly Case[] = [
 	planted(
 		jobCase("a cap lets one record displace another", tables, histogram, { only: /cap/ }),
@@ -64,6 +73,20 @@ export const CONTROLS: readonly Case[] = [
 				const shown = await real.call(this, params, context);
 				const { trainingRows, heldOutRows } = this.require(params.name);
 				return { ...shown, warnings: [`${trainingRows + heldOutRows} records`] };
+			},
+	),
+	planted(
+		jobCase("a job bounds rows, not persons", withPersons(tables), perPerson, {
+			members: 1,
+			only: /^training.* equal/,
+		}),
+		Datasets.prototype,
+		"parts",
+		(real) =>
+			async function (this: Datasets, ...given) {
+				const parts = await real.apply(this, given);
+				const personStarts = Uint32Array.from({ length: parts.train.rows + 1 }, (_, row) => row);
+				return { ...parts, train: { ...parts.train, personStarts } };
 			},
 	),
 ];

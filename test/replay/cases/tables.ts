@@ -93,6 +93,50 @@ export function clinic(
 	};
 }
 
+const MAX_VISITS = 200;
+const INSURERS = ["public", "private"];
+
+/**
+ * Gives each row of a table to a person, with up to 199 more rows that are borrowed from other persons. Most persons
+ * have few rows, and a person's rows are not adjacent. The column `insurer` is for a value that only one person has.
+ */
+export function withPersons(tables: Tables): Tables {
+	return async (node) => {
+		const { description, header, rows, ...table } = await tables(node);
+		const { features } = description;
+		if (!("columns" in features)) throw new Error(`${description.name} has no named columns.`);
+		const insurer = { name: "insurer", kind: "category", values: INSURERS } as const;
+		const random = seededRandomForTests(node + 100);
+		const visits = rows.map((_, i) => (i === 1 ? MAX_VISITS : Math.floor(MAX_VISITS ** (random() ** 3))));
+		const visitOf = (person: number, visit: number): Row => [
+			`person ${node}-${person}`,
+			INSURERS[person % 2]!,
+			...rows[(person + 7 * visit) % rows.length]!,
+		];
+		return {
+			...table,
+			description: {
+				...description,
+				person: "patient",
+				features: { ...features, columns: [...features.columns, insurer] },
+			},
+			header: ["patient", "insurer", ...header],
+			rows: Array.from({ length: MAX_VISITS }, (_, visit) =>
+				visits.flatMap((count, person) => (visit < count ? [visitOf(person, visit)] : [])),
+			).flat(),
+		};
+	};
+}
+
+/** Returns a table's first records, or all rows of its first persons. */
+export function firstUnits(table: Table, units: number): Table {
+	const { description, header, rows } = table;
+	if (description.person === undefined) return { ...table, rows: rows.slice(0, units) };
+	const place = header.indexOf(description.person);
+	const kept = new Set([...new Set(rows.map((row) => row[place]))].slice(0, units));
+	return { ...table, rows: rows.filter((row) => kept.has(row[place])) };
+}
+
 const OWN_COLUMNS = [
 	["systolic_pressure", "cost"],
 	["cholesterol", "visits"],

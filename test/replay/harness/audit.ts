@@ -1,14 +1,16 @@
 /** The replay audit of one case: record on a dataset, replay on each neighbour, compare. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { ALL_TECHNIQUES, disclosureOf, techniqueOf } from "../../../src/catalog/techniques.ts";
+import { ALL_TECHNIQUES, disclosureOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Case } from "../cases/case.ts";
 import type { Table, Tables } from "../cases/tables.ts";
-import { compareTapes } from "./distances.ts";
+import { compareTapes, type Distances } from "./distances.ts";
 import { exemptions } from "./exemptions.ts";
 import { distinguishing } from "./facts.ts";
 import type { MlflowListener } from "./mlflow.ts";
-import { addOrRemove, keepingIntersection, type Pair } from "./neighbours.ts";
+import { addOrRemove, keepingIntersection, type Pair, type Split } from "./neighbours.ts";
 import { type Nodes, register } from "./nodes.ts";
+import { addedAtTwoNodes, addedPerson, personSite } from "./personNeighbours.ts";
+import { compareLoss } from "./privacyLoss.ts";
 import { Run } from "./run.ts";
 
 export interface CaseReport {
@@ -16,11 +18,13 @@ export interface CaseReport {
 	readonly neighbours: number;
 	/** Calls of mechanisms at the node whose dataset changes, in one run. */
 	readonly mechanisms: number;
-	/** Largest distance between inputs over the declared sensitivity. */
+	/** Largest distance between inputs over the declared sensitivity; at two nodes, privacy loss over the promise. */
 	readonly largestRatio: number;
 	readonly runs: number;
 	/** Of the jobs that ran: indices into the list of techniques. */
 	readonly techniques: readonly number[];
+	/** The same, of the jobs whose unit of privacy is the person. */
+	readonly personTechniques: readonly number[];
 	readonly findings: readonly { readonly neighbour: string; readonly what: readonly string[] }[];
 }
 
@@ -48,17 +52,17 @@ export class Audit {
 		const recordings = new Map<Table, [Run, ...Run[]]>();
 		const findings: CaseReport["findings"][number][] = [];
 		let [largestRatio, mechanisms, runs] = [0, 0, 0];
-		const run = (table: Table, recorded?: Run) => {
+		const run = (pair: Pair, recorded?: Run) => {
 			runs++;
-			return Run.of(audited, table, this.#stage, recorded);
+			const tables = [pair, pair.atNextNode].flatMap((at) => at?.[recorded ? "neighbour" : "dataset"] ?? []);
+			return Run.of(audited, tables, this.#stage, recorded);
 		};
 		for (const pair of pairs) {
-			const ours = recordings.get(pair.dataset) ?? [await run(pair.dataset)];
+			const ours = recordings.get(pair.dataset) ?? [await run(pair)];
 			recordings.set(pair.dataset, ours);
 			const [recorded] = ours;
-			const theirs = [await run(pair.neighbour, recorded)];
-			const steps = Math.max(pair.steps, audited.steps);
-			const distances = compareTapes(recorded.tape, theirs[0]!.tape, audited.changed, steps);
+			const theirs = [await run(pair, recorded)];
+			const distances = distancesOf(audited, pair, recorded, theirs[0]!);
 			const exempt = exemptions(pair, recorded.specs.map(disclosureOf));
 			const factsOf = (some: readonly Run[]) => some.map(({ facts }) => facts);
 			const differences = () =>
@@ -67,57 +71,91 @@ export class Audit {
 				);
 			while (theirs.length < CONFIRMATIONS && distances.violations.length === 0 && differences().length > 0) {
 				// Runs on the dataset are repeated as recordings: with the same randomness they draw the same noise.
-				if (ours.length <= theirs.length) ours.push(await run(pair.dataset));
-				else theirs.push(await run(pair.neighbour, recorded));
+				if (ours.length <= theirs.length) ours.push(await run(pair));
+				else theirs.push(await run(pair, recorded));
 			}
 			// A job that is refused on both datasets would pass without showing anything.
 			const refusals = pair.name === "across a cap" ? [] : recorded.refusals.slice(0, 1);
-			const what = [...refusals, ...distances.violations, ...differences()];
+			const isIdle = audited.mustMove && distances.largestRatio === 0;
+			const what = [
+				...refusals,
+				...(isIdle ? ["no input moves"] : []),
+				...distances.violations,
+				...differences(),
+			];
 			if (what.length > 0) findings.push({ neighbour: pair.name, what });
 			largestRatio = Math.max(largestRatio, distances.largestRatio);
 			mechanisms = Math.max(mechanisms, recorded.tape.calls.get(audited.changed)?.length ?? 0);
 		}
 		const specs = [...recordings.values()].flatMap(([recorded]) => recorded.specs);
-		const techniques = [...new Set(specs.map((spec) => ALL_TECHNIQUES.indexOf(techniqueOf(spec))))];
+		const techniquesOf = (some: typeof specs) => [
+			...new Set(some.map((spec) => ALL_TECHNIQUES.indexOf(techniqueOf(spec)))),
+		];
 		return {
 			name: audited.name,
 			neighbours: pairs.length,
 			mechanisms,
 			largestRatio,
 			runs,
-			techniques,
+			techniques: techniquesOf(specs),
+			personTechniques: techniquesOf(specs.filter((spec) => traitsOf(spec).promise?.person)),
 			findings,
 		};
 	}
 
-	/** The node itself tells which part a record falls in: a name that is registered again keeps its split key. */
 	async #pairsOf(audited: Case): Promise<Pair[]> {
-		const { tables, changed, isJoined } = audited;
+		const { tables, changed, isJoined, sites } = audited;
 		const known = this.#pairs.get(tables) ?? new Map<string, Pair[]>();
 		this.#pairs.set(tables, known);
-		const key = `${changed}/${isJoined}`;
-		if (known.has(key)) return known.get(key)!;
-		let node = (await this.#stage.nodes.start(audited))[changed]!;
+		const key = `${changed}/${isJoined}/${sites}`;
+		known.set(key, known.get(key) ?? (await this.#newPairs(audited)));
+		return known.get(key)!;
+	}
+
+	async #newPairs(audited: Case): Promise<Pair[]> {
+		const { tables, changed, isJoined, sites } = audited;
+		if ((await tables(changed)).description.person === undefined)
+			return await this.#splitting(audited, changed, isJoined ? keepingIntersection : addOrRemove);
+		const first = await this.#splitting(audited, changed, personSite);
+		if (sites === 1) return addedPerson(first);
+		return addedAtTwoNodes(first, await this.#splitting(audited, changed + 1, personSite));
+	}
+
+	/** The node itself tells which part a record falls in: a name that is registered again keeps its split key. */
+	async #splitting<Made>(
+		audited: Case,
+		index: number,
+		make: (table: Table, split: Split) => Promise<Made>,
+	): Promise<Made> {
+		let node = (await this.#stage.nodes.start(audited))[index]!;
 		const split = async (table: Table) => {
 			// A node compares each table with all earlier ones, which takes seconds for hundreds of columns.
 			if (table.header.length > WIDE_COLUMNS) {
 				await this.#stage.nodes.stop();
-				node = (await this.#stage.nodes.start(audited))[changed]!;
+				node = (await this.#stage.nodes.start(audited))[index]!;
 			}
 			try {
-				const { rows, heldOutRows } = await register(node, table);
+				const added = await register(node, table);
+				const { persons: units = added.rows, heldOutPersons: heldOut = added.heldOutRows } = added;
 				await node.admin.call("data.remove", { name: table.description.name });
-				return { train: rows - heldOutRows, heldOut: heldOutRows };
+				return { train: units - heldOut, heldOut };
 			} catch (error) {
 				if (error instanceof AlthingError && error.code.startsWith("data.")) return undefined;
 				throw error;
 			}
 		};
 		try {
-			known.set(key, await (isJoined ? keepingIntersection : addOrRemove)(await tables(changed), split));
+			return await make(await audited.tables(index), split);
 		} finally {
 			await this.#stage.nodes.stop();
 		}
-		return known.get(key)!;
 	}
+}
+
+function distancesOf({ changed, sites, steps }: Case, pair: Pair, recorded: Run, replayed: Run): Distances {
+	const nodes = Array.from({ length: sites }, (_, i) => changed + i);
+	const each = compareTapes(recorded.tape, replayed.tape, nodes, Math.max(pair.steps, steps));
+	if (sites === 1 || each.violations.length > 0) return each;
+	const promises = recorded.specs.flatMap((spec) => traitsOf(spec).promise ?? []);
+	return compareLoss(recorded.tape, replayed.tape, promises);
 }

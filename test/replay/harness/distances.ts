@@ -14,10 +14,15 @@ export interface Distances {
 }
 
 /**
- * @param changed the node whose dataset differs; no other node's inputs may move at all
+ * @param changed the nodes whose datasets differ; no other node's inputs may move at all
  * @param steps distance between the datasets: 1 for adding or removing the unit of privacy, 2 for replacing it
  */
-export function compareTapes(recorded: Tape, replayed: Tape, changed: number, steps: number): Distances {
+export function compareTapes(
+	recorded: Tape,
+	replayed: Tape,
+	changed: readonly number[],
+	steps: number,
+): Distances {
 	const violations = new Set<string>();
 	let largestRatio = 0;
 	for (const node of new Set([...recorded.calls.keys(), ...replayed.calls.keys()])) {
@@ -37,7 +42,7 @@ export function compareTapes(recorded: Tape, replayed: Tape, changed: number, st
 			);
 			pooled.set(`${name}/${pool}`, moved);
 			const ratio = moved / (sensitivity * steps);
-			const mayMove = node === changed || name === INTERSECTION_SIZE;
+			const mayMove = changed.includes(node) || name === INTERSECTION_SIZE;
 			if (mayMove) largestRatio = Math.max(largestRatio, ratio);
 			if (!(ratio <= (mayMove ? 1 + ROUNDING : 0)))
 				excesses.set(name, Math.max(ratio, excesses.get(name) ?? 0));

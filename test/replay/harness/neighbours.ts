@@ -1,21 +1,27 @@
 /** Pairs of neighbouring datasets, cut from one table. */
-import { COMMON_ROWS, type Row, type Table } from "../cases/tables.ts";
+import { COMMON_ROWS, firstUnits, type Row, type Table } from "../cases/tables.ts";
 
 export interface Pair {
 	readonly name: string;
 	/** Pairs that share this object share their recorded run. */
 	readonly dataset: Table;
 	readonly neighbour: Table;
+	/** The tables of the next node, if they differ too. */
+	readonly atNextNode?: Pick<Pair, "dataset" | "neighbour">;
 	/** 2 where a record is replaced, which is one removal and one addition. */
 	readonly steps: 1 | 2;
 	/** The rounded number of records differs, which a job may disclose as its public size. */
 	readonly changesPublicSize?: true;
 }
 
-/** The exact sizes of a table's two parts under the node's split key; undefined where it refuses the table. */
-export type Split = (
-	table: Table,
-) => Promise<{ readonly train: number; readonly heldOut: number } | undefined>;
+/** The exact numbers of records or persons in a table's two parts. */
+interface Sizes {
+	readonly train: number;
+	readonly heldOut: number;
+}
+
+/** Splits a table under the node's key; undefined where the node refuses the table. */
+export type Split = (table: Table) => Promise<Sizes | undefined>;
 
 /** The cap on records that cases state, where a job has one. */
 export const RECORD_CAP = 100;
@@ -27,10 +33,21 @@ const ODD_CELLS = {
 	"a category that nobody else has": { number: undefined, text: "only this person" },
 } as const;
 
+/** Finds a size in the middle of a rounding step, so that one record or person more or less keeps the public size. */
+export async function inMidStep(
+	sizesOf: (units: number) => Promise<Sizes | undefined>,
+): Promise<Sizes & { readonly units: number }> {
+	for (let units = RECORD_CAP + 2; ; units++) {
+		const sizes = await sizesOf(units);
+		if (sizes === undefined) throw new Error(`The node refuses a table of size ${units}.`);
+		if ([units, sizes.train, sizes.heldOut].every((count) => count % 10 >= 2)) return { ...sizes, units };
+	}
+}
+
 /** Neighbours that add or remove one record. Tables that the node refuses to register are left out. */
 export async function addOrRemove(table: Table, split: Split): Promise<Pair[]> {
-	const first = (rows: number): Table => ({ ...table, rows: table.rows.slice(0, rows) });
-	const known = new Map<number, Awaited<ReturnType<Split>>>();
+	const first = (rows: number) => firstUnits(table, rows);
+	const known = new Map<number, Sizes>();
 	const sizes = async (rows: number) => {
 		const found = known.get(rows) ?? (await split(first(rows)));
 		if (found === undefined)
@@ -38,11 +55,8 @@ export async function addOrRemove(table: Table, split: Split): Promise<Pair[]> {
 		known.set(rows, found);
 		return found;
 	};
-	// In the middle of a rounding step, so that one record more or less keeps the public size.
-	let rows = RECORD_CAP + 2;
-	while ([rows, ...Object.values(await sizes(rows))].some((count) => count % 10 < 2)) rows++;
+	const { units: rows, heldOut } = await inMidStep(sizes);
 	const dataset = first(rows);
-	const { heldOut } = await sizes(rows);
 	const pairs: Pair[] = [];
 	const add = (name: string, changed: readonly Row[]) =>
 		pairs.push({ name, dataset, neighbour: { ...table, rows: changed }, steps: 1 });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { stringify } from "yaml";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
+import type { DatasetDetail } from "../../../node/api/data/datasets.ts";
 import { addDataset } from "../../../node/cli/data/addDataset.ts";
 import { startDaemon } from "../../../node/daemon/daemon.ts";
 import { createKeystore } from "../../../node/keystore/keystore.ts";
@@ -173,7 +174,7 @@ export async function writeTable({ directory }: Node, { header, rows }: Table): 
 }
 
 /** Registers a table under its schema's name. @returns the exact sizes, which the operator alone sees */
-export async function register(node: Node, table: Table): Promise<{ rows: number; heldOutRows: number }> {
+export async function register(node: Node, table: Table): Promise<DatasetDetail> {
 	const { description, registration } = table;
 	const path = await writeTable(node, table);
 	return addDataset(node.admin, {

@@ -8,17 +8,17 @@ import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import { setRecorder } from "../../../src/privacy/mechanisms/recording.ts";
 import type { Case } from "../cases/case.ts";
-import type { Table } from "../cases/tables.ts";
+import { firstUnits, type Table } from "../cases/tables.ts";
 import { nodeContext } from "../process/nodeContext.ts";
-import { observed } from "../process/taps.ts";
+import { observed, sampling } from "../process/taps.ts";
 import { Facts } from "./facts.ts";
 import type { MlflowListener } from "./mlflow.ts";
 import { clientOf, type Node, type Nodes, register, until, writeTable } from "./nodes.ts";
 import { Tape } from "./tape.ts";
 
 const ENDED = ["completed", "failed", "aborted", "rejected"];
-/** Records of the nodes whose dataset stays the same. */
-const OTHER_ROWS = 80;
+/** Records or persons of the nodes whose dataset stays the same. */
+const OTHER_UNITS = 80;
 
 export class Run {
 	readonly facts = new Facts();
@@ -35,10 +35,13 @@ export class Run {
 		this.tape = tape;
 	}
 
-	/** @param recorded the run whose outputs are replayed; none for a recording */
+	/**
+	 * @param changed the tables of the nodes from `audited.changed` on
+	 * @param recorded the run whose outputs are replayed; none for a recording
+	 */
 	static async of(
 		audited: Case,
-		table: Table,
+		changed: readonly Table[],
 		{ nodes, mlflow }: { readonly nodes: Nodes; readonly mlflow: MlflowListener },
 		recorded?: Run,
 	): Promise<Run> {
@@ -49,11 +52,9 @@ export class Run {
 			mlflow.facts = run.facts;
 			run.#listen();
 			for (const [index, node] of run.nodes.entries()) {
-				const own = await audited.tables(index);
-				await (audited.isRegistered ? register : writeTable)(
-					node,
-					index === audited.changed ? table : { ...own, rows: own.rows.slice(0, OTHER_ROWS) },
-				);
+				const table =
+					changed[index - audited.changed] ?? firstUnits(await audited.tables(index), OTHER_UNITS);
+				await (audited.isRegistered ? register : writeTable)(node, table);
 				const { token } = await node.admin.call("token.create", { name: "analyst", role: "data_scientist" });
 				run.#scientists.push(clientOf(node.directory, token));
 			}
@@ -156,6 +157,7 @@ export class Run {
 
 	#listen(): void {
 		setRecorder(this.tape);
+		sampling.isAdded = (person) => this.tape.isAdded(person);
 		observed.plaintext = (name, values) =>
 			this.facts.add(`node ${nodeContext.getStore()} decrypts ${name}`, values);
 		const copies = new Map<string, number>();

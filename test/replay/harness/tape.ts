@@ -16,7 +16,7 @@ export interface Call {
 export class Tape implements Recorder {
 	/** By node, in order. */
 	readonly calls = new Map<number, Call[]>();
-	/** Records that a sample was drawn from. */
+	/** Records and persons that a sample was drawn from. */
 	readonly #sampled = new Set<string>();
 	readonly #samples = new Map<number, number>();
 	readonly #nodeOf: () => number;
@@ -50,22 +50,33 @@ export class Tape implements Recorder {
 		return output;
 	}
 
-	/** Equal records have equal coins. A record that the recorded run did not have is always sampled: the worst case. */
-	sample({ features, labels, rows }: SampledRecords, samplingProbability: number): Int32Array {
+	/** Equal records or persons have equal coins. One that the recorded run did not have is always sampled: the worst case. */
+	sample(
+		{ features, labels, rows }: SampledRecords,
+		samplingProbability: number,
+		personStarts: Uint32Array = Uint32Array.from({ length: rows + 1 }, (_, row) => row),
+	): Int32Array {
 		const node = this.#nodeOf();
 		const draw = this.#samples.get(node) ?? 0;
 		this.#samples.set(node, draw + 1);
 		const width = features.length / rows;
 		const copies = new Map<string, number>();
-		return Int32Array.from({ length: rows }, (_, row) => row).filter((row) => {
-			const content = `${hash("md5", features.slice(row * width, (row + 1) * width))}/${labels[row]}`;
+		return Int32Array.from({ length: personStarts.length - 1 }, (_, unit) => unit).filter((unit) => {
+			const [first, end] = [personStarts[unit]!, personStarts[unit + 1]!];
+			const content = `${hash("md5", features.slice(first * width, end * width))}/${labels.subarray(first, end)}`;
 			const copy = copies.get(content) ?? 0;
 			copies.set(content, copy + 1);
-			const record = `${node}/${content}/${copy}`;
-			this.#sampled.add(record);
-			if (this.#recorded !== undefined && !this.#recorded.#sampled.has(record)) return true;
-			return hash("md5", `${record}/${draw}`, "buffer").readUInt32LE() < samplingProbability * 2 ** 32;
+			const name = `${content}/${copy}`;
+			const coin = hash("md5", `${node}/${name}/${draw}`, "buffer").readUInt32LE();
+			return this.isAdded(name) || coin < samplingProbability * 2 ** 32;
 		});
+	}
+
+	/** Notes that the node samples from this record or person. @returns whether the recorded run did not */
+	isAdded(name: string): boolean {
+		const unit = `${this.#nodeOf()}/${name}`;
+		this.#sampled.add(unit);
+		return this.#recorded !== undefined && !this.#recorded.#sampled.has(unit);
 	}
 
 	#drawn<Output>(draw: () => Output): Output {

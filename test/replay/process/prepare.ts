@@ -8,6 +8,8 @@ import { runWorkersInline } from "./threads.ts";
 const REPLACED = [
 	{ module: /node\/network\/libp2p\/index\.ts$/, importer: /\/node\//, by: "./network.ts" },
 	{ module: /homomorphic\/sharedKey\.ts$/, importer: /\/techniques\/homomorphic\//, by: "./decryption.ts" },
+	{ module: /persons\/drawRows\.ts$/, importer: /^(?!.*\/test\/replay\/)/, by: "./drawnRows.ts" },
+	{ module: /batches\/geometricSkips\.ts$/, importer: /\/personBatches\.ts$/, by: "./personSkips.ts" },
 ];
 
 makeDeterministic();

@@ -5,3 +5,6 @@ export const observed = {
 	packet: (_channel: string, _kind: string, _packet: Packet): void => {},
 	plaintext: (_name: string, _values: ArrayBufferView): void => {},
 };
+
+/** Where the replaced sampler of streamed persons asks whom the neighboring dataset adds. */
+export const sampling = { isAdded: (_person: string): boolean => false };

@@ -1,0 +1,54 @@
+/**
+ * Checks a person at several nodes against the jobs' epsilon. Some techniques multiply the declared sensitivity by
+ * `sitesPerPerson`, and others account for it in their privacy event, so the declarations alone prove nothing.
+ *
+ * Without sampling, Gaussian mechanisms whose inputs move by d_i under noise sigma_i are together mu-GDP with
+ * mu^2 = sum of (d_i / sigma_i)^2 (Dong, Roth, Su 2022, "Gaussian Differential Privacy").
+ */
+import type { PrivacyGuarantee } from "../../../src/jobs/traits.ts";
+import { calibrateNoiseMultiplier } from "../../../src/privacy/accounting/calibration.ts";
+import type { Distances } from "./distances.ts";
+import type { Tape } from "./tape.ts";
+
+/** A value that leaves the nodes: the sum of all shares, or what one node noises alone. */
+interface Release {
+	readonly moved: Float64Array;
+	variance: number;
+}
+
+/**
+ * Returns the measured mu over the one that the jobs promise together. The tapes must hold the same mechanisms, all of
+ * them Gaussian and without sampling.
+ */
+export function compareLoss(
+	recorded: Tape,
+	replayed: Tape,
+	promises: readonly Pick<PrivacyGuarantee, "epsilon" | "delta">[],
+): Distances {
+	const measured = releasesOf(recorded, replayed).map(({ moved, variance }) =>
+		Math.sqrt(moved.reduce((sum, gap) => sum + gap * gap, 0) / variance),
+	);
+	const promised = promises.map(
+		({ epsilon, delta }) =>
+			1 / calibrateNoiseMultiplier({ epsilon, delta, samplingProbability: 1, steps: 1 }),
+	);
+	const ratio = Math.hypot(...measured) / Math.hypot(...promised);
+	return {
+		largestRatio: ratio,
+		violations: ratio <= 1 ? [] : [`the person's privacy loss is ${ratio.toFixed(3)} times the promised one`],
+	};
+}
+
+function releasesOf(recorded: Tape, replayed: Tape): Release[] {
+	const releases = new Map<string, Release>();
+	for (const [node, calls] of recorded.calls)
+		for (const [index, { mechanism, input }] of calls.entries()) {
+			const key = `${mechanism.isShare ? "all" : node}/${index}`;
+			const release = releases.get(key) ?? { moved: new Float64Array(input.length), variance: 0 };
+			releases.set(key, release);
+			release.variance += mechanism.parameter ** 2;
+			const after = replayed.calls.get(node)![index]!.input;
+			for (const [i, value] of input.entries()) release.moved[i]! += after[i]! - value;
+		}
+	return [...releases.values()];
+}
