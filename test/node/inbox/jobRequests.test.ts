@@ -12,7 +12,9 @@ const columns = ["radius_mean", "area_mean", "concavity_mean", "cholesterol", "m
 const own = { description, columns };
 
 function example(file: string) {
-	return resolveSpecification(parseAnyJob(readFileSync(join(EXAMPLES, file), "utf8"), file), description);
+	const spec = parseAnyJob(readFileSync(join(EXAMPLES, file), "utf8"), file);
+	// A cohort needs the named columns of its built-in dataset.
+	return resolveSpecification(spec, "where" in spec.data ? undefined : description);
 }
 
 function requestFor(
@@ -65,6 +67,22 @@ describe("a job as a request", () => {
 				facts.Privacy === "exact, no differential privacy",
 			);
 		}
+	});
+
+	it("states a cohort and its columns, and the registered columns that they read", () => {
+		const trial = {
+			description: catalog.get("simulated-trial")!.description,
+			columns: ["arm", "age", "months"],
+		};
+		expect(requestFor(example("trial-cohort.yaml"), { own: trial }).facts).toMatchObject({
+			Columns: "outcome, arm, age, months",
+			Cohort: expect.stringMatching(
+				/^rows where age >= 50 and .*, except those in which the label died_within_year is null/,
+			),
+			"Derived died_within_year": "outcome = 'died' and months < 12",
+			Label: "died_within_year",
+			Features: "arm, age, treated_age",
+		});
 	});
 
 	it("names who brings records and who learns, and no columns where ours stay out", () => {

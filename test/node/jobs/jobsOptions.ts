@@ -38,7 +38,7 @@ export function jobsOptions({
 		pool: { tell() {}, run: onThisThread } as never,
 		siteStates: new LocalStates(own.store, own.self.peer),
 		startingModels: {} as never,
-		evaluatedModels: {} as never,
+		evaluatedModels: { withDerivation: async (spec: unknown) => spec } as never,
 		policy: {
 			maximumEpsilon: 10,
 			maximumDelta: 1,
