@@ -6,11 +6,13 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Statement } from "../../src/audit/declarations/statement.ts";
 import { EXACT_TEXT, exactStated, type StatedDisclosure } from "../../src/audit/statedDisclosure.ts";
 import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
+import { shownSchema } from "../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { derivationFacts, sourceColumnsOf } from "../../src/data/derivation/derivationText.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
@@ -63,7 +65,7 @@ export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDeta
 		...jobItem(job, nameOf),
 		...detail.here,
 		disclosure,
-		facts: jobFacts(job.spec, disclosure, around),
+		facts: jobFacts(job, disclosure, around),
 		stated: factsOf({
 			Purpose: statement.purpose,
 			"Legal basis": statement.legalBasis && words(statement.legalBasis),
@@ -84,7 +86,7 @@ interface Parties {
 }
 
 function jobFacts(
-	spec: ResolvedSpecification,
+	{ spec, proposal }: WaitingJob,
 	disclosure: StatedDisclosure,
 	around: JobCircumstances,
 ): InboxDetail["facts"] {
@@ -92,15 +94,15 @@ function jobFacts(
 	const { promise, rounds, recorded, bringsRecords, comparesKeys, alignment } = traitsOf(spec);
 	const { data, results: { to, ...result } = {} } = spec as Parties;
 	const isLent = bringsRecords?.(self) ?? true;
+	const submitted = proposal.submitter === self;
+	const schema = own ? shownSchema(spec, { ...own, peer: self, submitted }) : spec.data.description;
 	// In PSI, only the parties whose keys are compared receive the result.
 	const recipients = to ?? (comparesKeys && alignment === undefined ? data.from : undefined);
 	return factsOf({
 		Purpose: spec.description || "not stated",
 		Dataset: isLent ? spec.data.set : "none: this organization only computes",
-		Columns: isLent && own !== undefined ? columnsText(spec, own) : undefined,
-		...Object.fromEntries(
-			derivationFacts(spec.data.description).map(({ label, value }) => [capitalized(label), value]),
-		),
+		Columns: isLent && own !== undefined ? columnsText(spec, own, schema) : undefined,
+		...Object.fromEntries(derivationFacts(schema).map(({ label, value }) => [capitalized(label), value])),
 		Technique: `${words(spec.technique)}, ${rounds} ${rounds === 1 ? "round" : "rounds"}`,
 		Computes: settingsText({ ...recorded.model, privacy: undefined, parameters: detail.parameters }),
 		Privacy:
@@ -118,28 +120,36 @@ function jobFacts(
 	});
 }
 
-/** Columns of this organization's file on which the job's result depends. */
+/**
+ * Columns of this organization's file on which the job's result depends.
+ * @param schema the one with which this organization reads the file
+ */
 export function columnsRead(
 	spec: ResolvedSpecification,
 	{ description, columns = [] }: OwnColumns,
+	schema = spec.data.description,
 ): string[] {
 	const { label, key } = description;
 	const traits = traitsOf(spec);
 	const all = [...(label.kind === "none" ? [] : [label.column]), ...columns];
 	const used = traits.columns?.();
-	const named = (spec.data.description && sourceColumnsOf(spec.data.description, used)) ?? used;
+	const named = (schema && sourceColumnsOf(schema, used)) ?? used;
 	const asked = new Set((named ?? all).map(caseless));
 	const usesKey = traits.comparesKeys === true || traits.alignment !== undefined;
 	// A job that joins columns across organizations also names the other organizations' columns.
 	return [...(usesKey ? keyColumnsOf({ key }) : []), ...all.filter((column) => asked.has(caseless(column)))];
 }
 
-function columnsText(spec: ResolvedSpecification, own: OwnColumns): string {
+function columnsText(
+	spec: ResolvedSpecification,
+	own: OwnColumns,
+	schema: DatasetSchema = own.description,
+): string {
 	if (own.columns?.length === 0 && traitsOf(spec).columns === undefined)
 		return "all columns that this organization's trainer reads";
 	const { key } = own.description;
-	const { label } = spec.data.description ?? own.description;
-	const marked = columnsRead(spec, own).map((column) => {
+	const { label } = schema;
+	const marked = columnsRead(spec, own, schema).map((column) => {
 		if (keyColumnsOf({ key }).includes(column)) return `${column} (key)`;
 		return label.kind !== "none" && column === label.column ? `${column} (label)` : column;
 	});

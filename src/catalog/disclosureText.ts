@@ -33,6 +33,8 @@ const UNITS = {
 	organization: "per organization, over the whole job",
 	aligned_record:
 		"per record at one organization, over the whole job (against a blank record; between two real records, twice the epsilon and a larger delta; presence is not hidden)",
+	aligned_person:
+		"per person at one organization, over the whole job (one of the person's rows is drawn at random; against a blank record; between two real records, twice the epsilon and a larger delta; presence is not hidden; a person's rows at all participants together have a larger epsilon)",
 } as const;
 
 /** The statement of a resolved job, with exact items first and organizations by name. */

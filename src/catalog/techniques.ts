@@ -1,9 +1,10 @@
 /** Looks up the technique of a job in the catalog. */
 
 import { AlthingError } from "../../crypto/error.ts";
-import { derivationFacts } from "../data/derivation/derivationText.ts";
-import { assuming, withChosenCohort } from "../jobs/commonDisclosures.ts";
+import { type DerivationFact, derivationFacts } from "../data/derivation/derivationText.ts";
+import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import type { Disclosure } from "../jobs/disclosure.ts";
+import { choiceFacts } from "../jobs/keys/columnChoices.ts";
 import { listedAnswer } from "../jobs/results/listing.ts";
 import type { JobOutcome, Presentation } from "../jobs/results/presentation.ts";
 import type { Specification } from "../jobs/specification.ts";
@@ -47,9 +48,11 @@ export function traitsOf(spec: Specification): JobTraits {
 /** The disclosure statement of a resolved job: the one source for approvals, reports and the replay audit. */
 export function disclosureOf(spec: Specification): Disclosure {
 	const technique = techniqueOf(spec);
-	const { promise, comparesKeys, alignment } = technique.traits(spec);
-	const own = technique.disclosure(spec);
-	const statement = spec.data.description?.derivation ? withChosenCohort(own, promise !== undefined) : own;
+	const { promise, comparesKeys, alignment, choices } = technique.traits(spec);
+	const stated = technique.disclosure(spec);
+	const own = choices ? withTestedKeys(stated) : stated;
+	const statement =
+		choices || spec.data.description?.derivation ? withChosenCohort(own, promise !== undefined) : own;
 	// A job that joins records by key expects a person at every participant, and a job of one organization has no others.
 	if (promise?.person === undefined || technique.alone || comparesKeys || alignment) return statement;
 	const assumption = `no person with rows at more than ${promise.person.sitesPerPerson} of the participants (privacy.sitesPerPerson)`;
@@ -65,6 +68,15 @@ export function queryEpsilonOf(spec: Specification): number | undefined {
 	return isQuery ? promise?.epsilon : undefined;
 }
 
+/**
+ * Lists a job's cohorts, derived columns, label and features, if it chooses any.
+ * @param nameOf returns the name of the organization with a peer id
+ */
+export function derivationOf(spec: Specification, nameOf: (peer: string) => string): DerivationFact[] {
+	const { choices } = traitsOf(spec);
+	return choices ? choiceFacts(choices, nameOf) : derivationFacts(spec.data.description);
+}
+
 /** Presents a job's settings and result for the CLI and the dashboard. */
 export function presentJob(spec: Specification, outcome: JobOutcome): Presentation {
 	// Techniques see the answer as clients do, as JSON.
@@ -72,6 +84,6 @@ export function presentJob(spec: Specification, outcome: JobOutcome): Presentati
 	const presented = techniqueOf(spec).present?.(spec, { ...outcome, answer }) ?? {
 		result: answer && listedAnswer(answer),
 	};
-	const derivation = derivationFacts(spec.data.description);
+	const derivation = derivationOf(spec, outcome.nameOf);
 	return derivation.length === 0 ? presented : { ...presented, derivation };
 }

@@ -5,7 +5,7 @@ import { chunksUntil, type Part, passOver } from "./batches/streamedPass.ts";
 import type { RecordSource } from "./columns.ts";
 import type { CodedRecords } from "./dataset.ts";
 import { FeatureEncoder } from "./features/featureEncoder.ts";
-import { keyColumnsOf } from "./features/keyColumns.ts";
+import { isKeyedByPerson, keyColumnsOf } from "./features/keyColumns.ts";
 import { matchesNobody } from "./keys/fields.ts";
 import { PERSON_WORDS } from "./persons/personIds.ts";
 import { groupedByPerson } from "./persons/personOrder.ts";
@@ -109,11 +109,12 @@ export function sharedFloats(length: number): Float32Array {
  * Loads all records as unscaled codes (features/featureEncoder.ts), for `prepare` and queries. They are grouped by
  * person if the source has persons, and otherwise in source order. Keys are collected and checked only if `key` is
  * given.
- * @throws AlthingError `data.duplicate_key`, except for placeholder keys such as NA
+ * @throws AlthingError `data.duplicate_key`, except for placeholder keys such as NA, a key that is the person, and a
+ *   cohort, where the error would reveal whether certain rows meet its condition
  */
 export async function collectRecords(
 	source: RecordSource,
-	{ label, key, person }: Pick<DatasetSchema, "label" | "key" | "person">,
+	{ label, key, person, derivation }: Pick<DatasetSchema, "label" | "key" | "person" | "derivation">,
 	signal?: AbortSignal,
 ): Promise<CodedRecords> {
 	const width = source.columns.length;
@@ -121,7 +122,7 @@ export async function collectRecords(
 	const labels: Float64Array[] = [];
 	const persons: Uint32Array[] = [];
 	const keys: string[] = [];
-	const seen = new Set<string>();
+	const seen = derivation === undefined && !isKeyedByPerson({ key, person }) ? new Set<string>() : undefined;
 	let rows = 0;
 	for await (const chunk of chunksUntil(source, signal)) {
 		const block = new Float64Array(chunk.rows * width);
@@ -133,8 +134,8 @@ export async function collectRecords(
 		rows += chunk.rows;
 		if (key === undefined) continue;
 		for (const one of chunk.keys ?? []) {
-			if (seen.has(one) && !matchesNobody(one)) throw duplicateKey(source.name, key);
-			seen.add(one);
+			if (seen?.has(one) && !matchesNobody(one)) throw duplicateKey(source.name, key);
+			seen?.add(one);
 			keys.push(one);
 		}
 	}

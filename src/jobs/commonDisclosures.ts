@@ -84,6 +84,23 @@ export function withChosenCohort(statement: Disclosure, isPrivate: boolean): Dis
 	return { ...statement, items: [...statement.items, chosen, ...(isPrivate ? [] : [minimum])] };
 }
 
+/** The ids of the items that answer, exactly, whether an organization holds given keys. */
+const KEY_ANSWERS = new Set(["intersection", "common_keys", "common_count", "common_sum"]);
+
+/** Completes the statement of a job that compares the keys of a cohort. Nothing is added if noise covers the result. */
+export function withTestedKeys(statement: Disclosure): Disclosure {
+	const answer = exactItems(statement).find(({ id }) => KEY_ANSWERS.has(id));
+	if (answer === undefined) return statement;
+	const tested: DisclosedItem = {
+		id: "cohort_membership",
+		what: "whether a named person is in an organization's cohort, and so meets the job's condition, because only keys of the cohort match",
+		to: answer.to,
+		protection: EXACT,
+		assumes: [],
+	};
+	return { ...statement, items: [tested, ...statement.items] };
+}
+
 /** A party to a PSI cannot distinguish a crash from a deliberate restart with other keys. */
 export const NO_RESTART = `no restart: a party that restarts is answered again, up to ${MAX_EXCHANGES} times in all, and each answer counts in the key quota`;
 /** Describes what a party gains by deviating from multi-party PSI. */

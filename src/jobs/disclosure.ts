@@ -23,9 +23,9 @@ export type Protection =
 			readonly delta: number;
 			/**
 			 * `person`: all rows of one person. `aligned_record`: one organization's values of a record that all
-			 * participants know it to hold.
+			 * participants know it to hold. `aligned_person`: one organization's rows of such a person.
 			 */
-			readonly unit: "record" | "person" | "organization" | "aligned_record";
+			readonly unit: "record" | "person" | "organization" | "aligned_record" | "aligned_person";
 	  }
 	/** No noise. With `minimumRecords`, the item is withheld for groups of fewer records. */
 	| { readonly kind: "exact"; readonly minimumRecords?: number }

@@ -2,6 +2,7 @@
 
 import type { Safeguard } from "../audit/safeguards.ts";
 import type { KeyForms, SingleKeyForms } from "../data/keys/keyForms.ts";
+import type { ColumnChoices } from "./keys/columnChoices.ts";
 import type { PersonBounds } from "./keys/privacyUnit.ts";
 import type { SelectionChoice } from "./keys/selectionChoice.ts";
 import type { Specification } from "./specification.ts";
@@ -55,6 +56,8 @@ export interface JobTraits {
 	bringsRecords?(peer: string): boolean;
 	/** Returns the columns that the job reads at any organization, apart from keys, or undefined if it reads all. */
 	columns?(): readonly string[] | undefined;
+	/** The cohorts and columns of a job in which each participant has its own schema, if it chooses any. */
+	readonly choices?: ColumnChoices | undefined;
 	/** Present if the participants first align their records by key. */
 	readonly alignment?: Alignment;
 	/** Whether the job uses a random sample of the aligned records if there are more than `alignment.fewest`. */

@@ -8,6 +8,7 @@ import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { ACCEPT_KEYS, keyReportText, reviewKeys } from "../data/keyReport.ts";
 import { jobResultText } from "../jobs/resultText.ts";
+import { registeredSchema } from "./query.ts";
 
 const EXAMPLES = `
 Each organization must first register its records under the same dataset name, with a key column.
@@ -19,6 +20,7 @@ Examples:
   althing psi --data patients --with "Harbor Hospital" --tell us
   althing psi --data patients --with "Harbor Hospital" "North Clinic"
   althing psi --data patients --with "Harbor Hospital" "North Clinic" --at-least 2
+  althing psi --data patients --where "age > 50"
   althing psi --data patients --count --epsilon 1
   althing psi --data patients --sum visits --largest 20`;
 
@@ -27,6 +29,8 @@ const PROTOCOLS = ["x25519", "oblivious_transfer", "ristretto255", "multi_party"
 interface PsiOptions {
 	readonly data: string;
 	readonly with?: readonly string[];
+	readonly where?: string;
+	readonly theirWhere?: string;
 	readonly atLeast?: number;
 	readonly tell: "both" | "us" | "them";
 	readonly protocol?: (typeof PROTOCOLS)[number];
@@ -55,6 +59,11 @@ export function registerPsi(program: Command, bind: Bind): void {
 			.option(
 				"--with <organization...>",
 				"names or peer IDs of the other parties; required if the federation has more than two members",
+			)
+			.option("--where <condition>", "compare only the rows here that meet this SQL condition")
+			.option(
+				"--their-where <condition>",
+				"compare only the other parties' rows that meet this SQL condition",
 			)
 			.option(
 				"--at-least <count>",
@@ -113,7 +122,9 @@ export function registerPsi(program: Command, bind: Bind): void {
 async function intersect(session: Session, options: PsiOptions): Promise<Outcome> {
 	const { out } = session;
 	const client = await session.client();
-	const spec = psiSpecOf(options, await client.call("federation.show", {}));
+	const hasPerson =
+		options.epsilon !== undefined && (await registeredSchema(client, options.data))?.person !== undefined;
+	const spec = psiSpecOf(options, await client.call("federation.show", {}), hasPerson);
 	if (options.check === true) return checkKeys(session, spec);
 	await reviewKeys(session, { spec }, options.acceptKeys);
 	const { id } = await client.call("job.submit", { spec });
@@ -155,6 +166,15 @@ function keysOf({ ignoreLeadingZeros, ignoreSeparators }: Partial<PsiOptions>): 
 	return Object.keys(rules).length === 0 ? {} : { keys: { fields: [{ kind: "text", ...rules }] } };
 }
 
+/** @param compared peer ids, with this organization's first */
+function cohortsOf({ where, theirWhere }: PsiOptions, compared: readonly string[]): JsonObject {
+	const at = compared.flatMap((peer, place) => {
+		const condition = place === 0 ? where : theirWhere;
+		return condition === undefined ? [] : [[peer, { where: condition }] as const];
+	});
+	return at.length === 0 ? {} : { at: Object.fromEntries(at) };
+}
+
 interface Member {
 	readonly peer: string;
 	readonly organization: string;
@@ -163,11 +183,13 @@ interface Member {
 
 /**
  * Returns the job specification that the options describe.
+ * @param hasPerson whether the dataset's schema names a person, who is then the unit of privacy
  * @throws AlthingError `usage.invalid` if they conflict or do not name other members
  */
 export function psiSpecOf(
 	options: PsiOptions,
 	{ members, corruption }: { readonly members: readonly Member[]; readonly corruption: number },
+	hasPerson = false,
 ): JsonObject {
 	const { data, with: named, tell, count, sum, largest, theirs, epsilon, delta, maximumRecords } = options;
 	const { maximumKeysQueried } = options;
@@ -216,6 +238,7 @@ export function psiSpecOf(
 			...(isPublished ? { publishedBy: compared[1] } : {}),
 			...(maximumRecords === undefined ? {} : { maximumRecords }),
 			...(maximumKeysQueried === undefined ? {} : { maximumKeysQueried }),
+			...cohortsOf(options, compared),
 		},
 		...keysOf(options),
 		results: {
@@ -226,7 +249,10 @@ export function psiSpecOf(
 				? {}
 				: { value: { of: theirs === true ? compared[1] : own.peer, column: sum, largest } }),
 		},
-		privacy: epsilon === undefined ? { mechanism: "none" } : { mechanism: "site_gaussian", epsilon, delta },
+		privacy:
+			epsilon === undefined
+				? { mechanism: "none" }
+				: { mechanism: "site_gaussian", epsilon, delta, ...(hasPerson && { unit: "person" }) },
 	};
 }
 

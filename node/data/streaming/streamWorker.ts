@@ -4,6 +4,7 @@ import { chunksUntil } from "../../../src/data/batches/streamedPass.ts";
 import { collectParts, collectRecords } from "../../../src/data/collect.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { hasTrainingUnits } from "../../../src/data/derivation/cohortSource.ts";
+import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import { roundBuffers } from "../../../src/jobs/passes.ts";
 import { columnIn, passOver } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
@@ -127,8 +128,8 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 			return { result: { kind: "collected", parts: await readingWithSplit(set, collect) } };
 		}
 		case "records": {
-			const { label, key, person } = task.set.description;
-			const wanted = task.withKeys ? { label, key, person } : { label, person };
+			const { label, key, person, derivation } = task.set.description;
+			const wanted = task.withKeys ? { label, key, person, derivation } : { label, person };
 			const records = await reading(task.set, (source) => collectRecords(source, wanted, signal));
 			const buffers = [records.features.buffer, records.labels.buffer] as ArrayBuffer[];
 			return { result: { kind: "records", records }, transfer: buffers };
@@ -161,9 +162,11 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 			return { result: { kind: "minimum", isMet } };
 		}
 		case "keys": {
-			const pass = (source: RecordSource) => passOver(source, task.pass, signal);
-			const keysOnly = columnIn(task.pass) === undefined;
-			return { result: { kind: "keys", result: await reading(task.set, pass, { keysOnly }) } };
+			const { description } = task.set;
+			const pass = (source: RecordSource) => passOver(source, description, task.pass, signal);
+			const keysOnly = columnIn(task.pass) === undefined && description.derivation === undefined;
+			const registered = { ...task.set, description: registeredSchemaOf(description) };
+			return { result: { kind: "keys", result: await reading(registered, pass, { keysOnly }) } };
 		}
 		case "sums": {
 			const { set, query } = task;

@@ -7,6 +7,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ExactDisclosureRule } from "../../../protocols/federation/charter/rules.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
+import { ownChoice, unfitFor } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { disclosureOf, queryEpsilonOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
@@ -102,12 +103,25 @@ export function requireCharter(spec: ResolvedSpecification, charter: Charter): P
 	// A sum of fewer inputs reveals more about each, so the charter's threshold is a minimum.
 	if (minimum !== undefined && minimum < charterMinimum)
 		refuse(`it would reveal sums over ${minimum} participants, but the charter requires ${charterMinimum}`);
+	requireMembers(spec, charter);
 	requireSafeChoice(spec, charter);
 	traitsOf(spec).requireSafe?.(charter.members.length);
 	const who = participationOf(spec, charter, charter.members.length);
 	// A large cohort may have no secure masking graph. Refuse it here, not in the first round.
 	cohortSecurityOf(spec, who);
 	return who;
+}
+
+/** A cohort under a wrong peer id would leave the intended organization's rows unfiltered. */
+function requireMembers(spec: ResolvedSpecification, { members }: Charter): void {
+	const named = Object.keys(traitsOf(spec).choices?.at ?? {});
+	const stranger = named.find((one) => !members.some(({ peer }) => peer === one));
+	if (stranger === undefined) return;
+	throw new AlthingError(
+		"job.invalid",
+		`data.at names ${stranger}, which is not a member. Use a peer ID from \`althing peers\`.`,
+		{ key: "data.at" },
+	);
 }
 
 /** The first thing that a job reveals exactly, as a noun phrase; undefined if there is none. */
@@ -226,7 +240,10 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	const { start } = traitsOf(spec);
 	// Chosen starting parameters, unlike random ones, can make individual records stand out in the first sums.
 	// Without noise, a policy cannot distinguish such a model from an honest one.
-	const isForPerson = start !== undefined && !start.noised;
+	const isCrafted = start !== undefined && !start.noised;
+	// Within a cohort, comparing keys tests the attributes of named persons. A policy that allows PSI has not agreed to that.
+	const testsPersons = ownChoice(spec, { peer: input.self, submitted: false }) !== undefined;
+	const isForPerson = isCrafted || testsPersons;
 	const isAccepted = (policy.autoApproveJobs && !isForPerson) || input.submitter === input.self;
 	return { decision: isAccepted ? "accept" : "ask" };
 }
@@ -328,7 +345,7 @@ function refusalByData({
 	if (dataset === undefined) return refuse("policy.no_data", `we have no dataset named ${data.set}`);
 	const mismatch = unitMismatch(traitsOf(spec).promise, data.set, dataset.description);
 	if (mismatch !== undefined) return refuse("policy.unit", mismatch);
-	const unfit = techniqueOf(spec).unfit(spec, { ...dataset, submitted: submitter === self, peer: self });
+	const unfit = unfitFor(spec, { ...dataset, submitted: submitter === self, peer: self });
 	if (unfit !== undefined) return refuse(unfit.code, unfit.reason);
 	const rows = dataset.trainingRows;
 	const { minimumRecords } = charter.rules.dataRequirements;

@@ -1,8 +1,10 @@
 /** Whether a dataset still fits a job that was accepted earlier. It may have been removed and added again since. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { unfitFor } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { withPublicSizes } from "../../data/publicSize.ts";
@@ -29,7 +31,7 @@ export function requireCurrentFit(job: AcceptedJob, dataset: RegisteredDataset, 
 	const mismatch = unitMismatch(traitsOf(spec).promise, spec.data.set, dataset.description);
 	const unfit =
 		mismatch === undefined
-			? (techniqueOf(spec).unfit(spec, own) ?? outgrown(spec, own, job.participation))
+			? (unfitFor(spec, own) ?? outgrown(spec, own, job.participation))
 			: { code: "policy.unit", reason: "its person column was added or removed" };
 	if (unfit === undefined) return;
 	throw new AlthingError(

@@ -1,7 +1,9 @@
 /** Applies the charter's minimum number of records to the cohort of a job without differential privacy. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
+import { ownChoice, ownSchema } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Datasets } from "../../data/datasets.ts";
@@ -16,14 +18,23 @@ export async function requireCohortSize(
 		spec,
 		charter,
 		self,
-	}: { readonly spec: ResolvedSpecification; readonly charter: Charter; readonly self: PeerId },
+		proposal,
+	}: {
+		readonly spec: ResolvedSpecification;
+		readonly charter: Charter;
+		readonly self: PeerId;
+		readonly proposal: { readonly submitter: PeerId };
+	},
 	datasets: Pick<Datasets, "source" | "streams">,
 ): Promise<void> {
-	const { set, description } = spec.data;
+	const { set } = spec.data;
+	const own = { peer: self, submitted: proposal.submitter === self };
+	const hasCohort = (spec.data.description?.derivation ?? ownChoice(spec, own)) !== undefined;
 	const { minimumRecords } = charter.rules.dataRequirements;
-	if (description?.derivation === undefined || minimumRecords === 0) return;
+	if (!hasCohort || minimumRecords === 0) return;
 	const { promise, bringsRecords } = traitsOf(spec);
 	if (promise !== undefined || bringsRecords?.(self) === false) return;
+	const description = ownSchema(spec, { ...own, description: datasets.source(set).description });
 	if (await datasets.streams.reaches(datasets.source(set, description), minimumRecords)) return;
 	throw new AlthingError(
 		"policy.few_records",

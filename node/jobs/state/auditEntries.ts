@@ -6,12 +6,13 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
+import { shownSchema } from "../../../src/catalog/ownSchema.ts";
 import { specificationHash } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { derivationOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { protectionsOf } from "../../../src/jobs/traits.ts";
 import type { Caller } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import { dataUsed, derivationEntry } from "../../data/auditEntries.ts";
+import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { FinishedRound, Recovered, RunEvent } from "../runs/run.ts";
@@ -48,6 +49,7 @@ export class JobEntries {
 		const { spec, proposal } = job;
 		const traits = traitsOf(spec);
 		const { rounds, promise, run, comparesKeys } = traits;
+		const derivation = derivationOf(spec, (peer) => named(job, peer).organization);
 		await this.#log.append({
 			type: "job.proposed",
 			actor: caller?.tokenName ?? proposal.submitter,
@@ -63,7 +65,7 @@ export class JobEntries {
 				protocol: run,
 				...protectionsOf(traits),
 				comparesKeys,
-				...derivationEntry(spec.data.description),
+				...(derivation.length === 0 ? {} : { derivation }),
 				disclosure: jobDisclosure(job, this.#options.self.peer),
 			},
 		});
@@ -89,8 +91,9 @@ export class JobEntries {
 		const { datasets, self } = this.#options;
 		const dataset = datasets.get(spec.data.set);
 		if (dataset === undefined || traitsOf(spec).bringsRecords?.(self.peer) === false) return;
+		const own = { ...dataset, peer: self.peer, submitted: proposal.submitter === self.peer };
 		await this.#log.append(
-			dataUsed(dataset, "job", { actor: proposal.submitter, job: jobId }, spec.data.description),
+			dataUsed(dataset, "job", { actor: proposal.submitter, job: jobId }, shownSchema(spec, own)),
 		);
 	}
 

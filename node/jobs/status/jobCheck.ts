@@ -5,14 +5,14 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { derivationFacts } from "../../../src/data/derivation/derivationText.ts";
+import { derivationOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { JobDecisions } from "../jobDecisions.ts";
+import { organizationOf } from "../runs/jobEvents.ts";
 import { jobDisclosure } from "../runtime/jobDisclosure.ts";
 
 /** A job as it would be signed, planned for all members. */
@@ -76,7 +76,7 @@ export async function judgeDraft(
 	const job = { jobId: "draft", spec, charter, proposal: { submitter }, hasOldNoise: false };
 	const verdict = await decisions.judge(job, plan);
 	const { promise, rounds, model } = traitsOf(spec);
-	const derivation = derivationFacts(spec.data.description);
+	const derivation = derivationOf(spec, (peer) => organizationOf(charter, peer));
 	return {
 		problems: verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [],
 		...(notices.length === 0 ? {} : { notices }),

@@ -3,6 +3,8 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { personNotice } from "../../../src/jobs/keys/keyedPersons.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
@@ -109,15 +111,18 @@ export function splitRounds(
 /** Returns the notices for an organization that participates with this dataset. */
 export function noticesOf(
 	spec: ResolvedSpecification,
-	own: { readonly safeHarbor?: true | undefined } | undefined,
+	own: { readonly safeHarbor?: true | undefined; readonly description?: DatasetSchema } | undefined,
 ): string[] {
 	if (traitsOf(spec).evaluates?.sites.length) {
 		return [
 			"this job compares organizations: every participant learns each organization's accuracy and test set size, with noise",
 		];
 	}
-	if (own?.safeHarbor !== true || traitsOf(spec).comparesKeys !== true) return [];
+	const onPersons = own?.description && personNotice(traitsOf(spec), own.description);
+	const notices = onPersons === undefined ? [] : [onPersons];
+	if (own?.safeHarbor !== true || traitsOf(spec).comparesKeys !== true) return notices;
 	return [
+		...notices,
 		`dataset ${spec.data.set} is declared de-identified under HIPAA's Safe Harbor method, which forbids codes derived from identifiers (45 CFR 164.514(b)(2)(i)(R) and (c)). This job compares such codes in blinded form, so it needs randomly assigned keys, an expert determination or another legal basis`,
 	];
 }

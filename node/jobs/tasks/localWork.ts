@@ -6,25 +6,28 @@ import type { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { ownSchema } from "../../../src/catalog/ownSchema.ts";
 import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/catalog/protocolChoice.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { gather } from "../../../src/data/dataset.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import { listedRecords } from "../../../src/jobs/keys/keyedPersons.ts";
 import type { LocalJob, LocalOutcome, LocalRecords } from "../../../src/jobs/localJob.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { StreamedPart } from "../../../src/jobs/passes.ts";
 import { isNoPasses } from "../../../src/jobs/passes.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import { isTallyPasses } from "../../../src/techniques/evaluation/passes.ts";
+import { type KeyedRecords, keyedRecords } from "../../../src/techniques/psi/keyedRecords.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
 import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
-import { publicSizes } from "../../data/publicSize.ts";
+import { withPublicSizes } from "../../data/publicSize.ts";
 import { trainerOf } from "../../data/registered.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
@@ -175,9 +178,10 @@ export class LocalWork {
 	}
 
 	/** Loads all records, in aligned order if the job has one. */
-	async #whole({ jobId, spec }: ChargedJob): Promise<Extract<LocalRecords, { kind: "whole" }>> {
+	async #whole(job: ChargedJob): Promise<Extract<LocalRecords, { kind: "whole" }>> {
+		const { jobId, spec } = job;
 		const { datasets, siteStates } = this.#options;
-		const dataset = await datasets.records(spec.data.set, spec.data.description);
+		const dataset = await datasets.records(spec.data.set, this.#schemaOf(job));
 		if (traitsOf(spec).alignment === undefined) return { kind: "whole", dataset };
 		const order = await siteStates.order(jobId);
 		if (order === undefined)
@@ -195,17 +199,17 @@ export class LocalWork {
 	}
 
 	/**
-	 * Returns the keys of the job's records, in file order.
+	 * Returns the keys of the job's records, one for each person if the schema names persons.
 	 * @throws AlthingError `job.no_data`, `job.no_key`; `data.changed` if the file changed since it was
 	 *   registered
 	 */
-	async keys({ spec }: Pick<ChargedJob, "spec">): Promise<readonly string[]> {
+	async keys(job: ChargedJob): Promise<KeyedRecords> {
 		const { datasets } = this.#options;
-		const { set, description } = spec.data;
-		this.#dataset({ spec });
+		const { set } = job.spec.data;
+		requireCurrentFit(job, this.#dataset(job), this.self);
 		await datasets.requireUnchanged(set);
-		const { keys } = await datasets.records(set, description, { withKeys: true });
-		if (keys !== undefined) return keys;
+		const { keys, personStarts } = await datasets.records(set, this.#schemaOf(job), { withKeys: true });
+		if (keys !== undefined) return keyedRecords(keys, personStarts);
 		throw new AlthingError("job.no_key", `dataset ${set} is no longer registered with a key column`);
 	}
 
@@ -260,12 +264,12 @@ export class LocalWork {
 
 	/**
 	 * Streams the keys of the job's records without loading them all.
-	 * @throws AlthingError `job.no_data`, `data.*`, `psi.same_keys`
+	 * @throws AlthingError `job.no_data`, `data.*`, `psi.same_keys`, and as {@link requireCurrentFit}
 	 */
 	overKeys<Kind extends KeyPass["kind"]>(job: ChargedJob, pass: KeyPass<Kind>): Promise<KeyPassResult<Kind>> {
-		this.#dataset(job);
+		requireCurrentFit(job, this.#dataset(job), this.self);
 		const { datasets } = this.#options;
-		return datasets.streams.overKeys(datasets.source(job.spec.data.set), pass);
+		return datasets.streams.overKeys(datasets.source(job.spec.data.set, this.#schemaOf(job)), pass);
 	}
 
 	/** Returns the directory for a job's working files, which are deleted when it ends. */
@@ -291,10 +295,9 @@ export class LocalWork {
 		return this.#dataset(job).addedAt;
 	}
 
-	/** The public size of the job's dataset, in records. @throws AlthingError `job.no_data` */
+	/** The public number of records to which the job's keys are padded. @throws AlthingError `job.no_data` */
 	publicRecords(job: Pick<ChargedJob, "spec">): number {
-		const { trainingRows, heldOutRows } = publicSizes(this.#dataset(job));
-		return trainingRows + heldOutRows;
+		return listedRecords(withPublicSizes(this.#dataset(job)));
 	}
 
 	/** Releases an ended job's memory, here and in every worker, and deletes its working files. */
@@ -344,7 +347,14 @@ export class LocalWork {
 		);
 	}
 
-	#siteJob({ jobId, spec, plan, submitter }: ChargedJob): LocalJob {
+	/** @throws AlthingError `job.no_data`, and as `ownSchema` */
+	#schemaOf(job: ChargedJob): DatasetSchema {
+		const { description } = this.#dataset(job);
+		return ownSchema(job.spec, { description, peer: this.self, submitted: job.submitter === this.self });
+	}
+
+	#siteJob(job: ChargedJob): LocalJob {
+		const { jobId, spec, plan, submitter } = job;
 		// A party that only computes needs no dataset.
 		const brings = traitsOf(spec).bringsRecords?.(this.self) ?? true;
 		const dataset = brings ? this.#dataset({ spec }) : undefined;
@@ -353,7 +363,7 @@ export class LocalWork {
 			spec,
 			plan: plan.planned,
 			planHash: toHex(plan.hash),
-			description: (spec.data.description ?? dataset?.description) as DatasetSchema,
+			description: (brings ? this.#schemaOf(job) : spec.data.description) as DatasetSchema,
 			submitted: submitter === this.self,
 			splitKey: dataset?.splitKey ?? new Uint8Array(),
 			backend: this.#options.backend,

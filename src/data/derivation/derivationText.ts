@@ -28,7 +28,8 @@ export function derivationFacts(schema: DatasetSchema | undefined): DerivationFa
 	];
 }
 
-function columnText({ expression, bounds, missing }: DerivedColumn): string {
+/** States a derived column with its bounds and its replacement for null. */
+export function columnText({ expression, bounds, missing }: DerivedColumn): string {
 	return [
 		expression,
 		...(bounds === undefined ? [] : [`bounds ${bounds[0]} to ${bounds[1]}`]),

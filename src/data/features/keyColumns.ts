@@ -21,3 +21,8 @@ export function idColumnsOf(
 	const { person } = schema;
 	return person === undefined || keys.map(normalText).includes(normalText(person)) ? keys : [...keys, person];
 }
+
+/** Whether a schema's only key column is its person column. */
+export function isKeyedByPerson(schema: Parameters<typeof idColumnsOf>[0]): boolean {
+	return schema.person !== undefined && keyColumnsOf(schema).length === 1 && idColumnsOf(schema).length === 1;
+}

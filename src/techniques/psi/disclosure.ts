@@ -98,8 +98,8 @@ function resultItems(spec: PsiJob): DisclosedItem[] {
 				];
 	if (privacy.mechanism === "none")
 		return [{ id, what: `${what} (${keys} queried)`, to, protection: EXACT, assumes }];
-	const { epsilon, delta } = privacy;
-	const protection = { kind: "differential_privacy", epsilon, delta, unit: "record" } as const;
+	const { epsilon, delta, unit = "record" } = privacy;
+	const protection = { kind: "differential_privacy", epsilon, delta, unit } as const;
 	return [{ id, what, to, protection, assumes }];
 }
 

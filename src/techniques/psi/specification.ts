@@ -1,13 +1,16 @@
 /**
  * The job file of private set intersection (PSI): its schema, its hash and the bounds that follow from it.
  */
+
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../crypto/primitives/identity.ts";
 import { comparedKeysSchema, type KeyForms, keysARecord } from "../../data/keys/keyForms.ts";
 import { MAX_PASSES } from "../../data/keys/passes.ts";
+import { choiceAt, choicesIn, cohortKeys } from "../../jobs/keys/columnChoices.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
+import { keyedUnitKeys } from "../../jobs/keys/keyedPersons.ts";
 import { defaultPasses } from "./defaultPasses.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "./organizations.ts";
 import { shownCount } from "./shownCount.ts";
@@ -62,7 +65,7 @@ export const psiJobSchema = z
 				.max(MAX_KEYS)
 				.default(1_000_000)
 				.describe(
-					"A public upper bound on the number of records at each organization. A node needs about 200 MB of memory, plus 180 bytes per record with `oblivious_transfer` or up to 400 with `multi_party`. Keys take about 100 bytes per record on disk, in `results/.under-way`.",
+					"A public upper bound on the number of records at each organization, or of persons if the key is the person column. A node needs about 200 MB of memory, plus about 150 bytes per person, and 180 bytes per record with `oblivious_transfer` or up to 400 with `multi_party`. Keys take about 100 bytes per record on disk, in `results/.under-way`.",
 				),
 			maximumKeysQueried: z
 				.int()
@@ -72,6 +75,7 @@ export const psiJobSchema = z
 				.describe(
 					"A public upper bound on a recipient's list of keys, padding included. The other organizations refuse a longer list. A record counts once per pass, and 40 times with a `similar` name. If the bound exceeds the remaining key quota, the job waits for approval. By default, only `maximumRecords` limits the list.",
 				),
+			...cohortKeys,
 		}),
 		keys: comparedKeysSchema.prefault({}).describe("How keys are normalized before they are compared."),
 		results: z
@@ -97,7 +101,7 @@ export const psiJobSchema = z
 							.string()
 							.min(1)
 							.max(200)
-							.describe("The name of a numeric column in that organization's schema."),
+							.describe("The name of a numeric column in that organization's schema, or of a derived one."),
 						largest: z
 							.number()
 							.positive()
@@ -135,6 +139,7 @@ export const psiJobSchema = z
 						.max(100)
 						.describe("The epsilon of the differential privacy guarantee."),
 					delta: z.number().positive().max(1e-2).describe("The delta of the guarantee, such as 1e-6."),
+					...keyedUnitKeys,
 				}),
 				z.strictObject({
 					mechanism: z
@@ -142,7 +147,7 @@ export const psiJobSchema = z
 						.describe("Exact results. The charter and the participants' policies must allow them."),
 				}),
 			])
-			.describe("The privacy guarantee for each record."),
+			.describe("The privacy guarantee for each record or person."),
 		aggregation: z.strictObject({ phaseTimeoutMs }).prefault({}),
 	})
 	.refine(({ data, results }) => results.to?.every((peer) => data.from?.includes(peer) ?? true) ?? true, {
@@ -260,13 +265,15 @@ export function psiJobHash(spec: PsiJob): Uint8Array {
 
 /**
  * Returns the hash domain of a published list. It is the same in all jobs on that list, and changes with the
- * key rules.
+ * key rules and the owner's cohort.
  */
 export function publishedContext({ data, keys }: PsiJob): Uint8Array {
+	const cohort = choiceAt(choicesIn(data, "statistics"), { peer: data.publishedBy, submitted: false });
 	return hashFields(
 		"althing/psi-published/1",
 		data.publishedBy as string,
 		data.set,
 		encodeCanonical(keys as never),
+		...(cohort === undefined ? [] : [encodeCanonical(cohort as never)]),
 	);
 }

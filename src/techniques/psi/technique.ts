@@ -6,9 +6,12 @@
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { columnsOf } from "../../data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../data/features/keyColumns.ts";
 import { keysARecord } from "../../data/keys/keyForms.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
+import { choicesIn, requireValidChoices } from "../../jobs/keys/columnChoices.ts";
+import { keyedGuarantee, listedRecords } from "../../jobs/keys/keyedPersons.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import type { Technique } from "../../jobs/technique.ts";
@@ -36,7 +39,10 @@ export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 	title: "Private set intersection",
 	alwaysComparesKeys: true,
 	schema: psiJobSchema as never,
-	validated: (spec) => spec,
+	validated: (spec) => {
+		requireValidChoices(spec.data);
+		return spec;
+	},
 	resolved: withDerivedPasses,
 	hash: psiJobHash,
 	disclosure: psiDisclosure,
@@ -89,7 +95,8 @@ function traits(spec: PsiJob): JobTraits {
 				`Protocol ${protocol} compares at most ${most} organizations, but ${participants} take part. List the ones to compare in data.from${most === 2 ? ", or use protocol multi_party" : ""}.`,
 			);
 		},
-		promise: privacy.mechanism === "none" ? undefined : privacy,
+		promise: privacy.mechanism === "none" ? undefined : keyedGuarantee(privacy),
+		choices: choicesIn(data, "statistics"),
 		isExact: privacy.mechanism === "none",
 		comparesKeys: true,
 		keyForms: spec.keys,
@@ -173,15 +180,13 @@ function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
 		},
 		messageBytes: 0,
 		passes: { kind: "keys" },
-		mechanism: () => ({ ...noise, privacyUnit: "record" }),
+		mechanism: () => ({ ...noise, privacyUnit: traits(spec).promise?.person ? "person" : "record" }),
 	};
 }
 
-function unfit(
-	spec: PsiJob,
-	{ description, trainingRows, heldOutRows, peer }: OwnRecords,
-): Unfit | undefined {
-	const { data, keys } = spec;
+function unfit(spec: PsiJob, own: OwnRecords): Unfit | undefined {
+	const { data, keys, results } = spec;
+	const { description, peer } = own;
 	if (description.key === undefined)
 		return { code: "psi.no_key", reason: `dataset ${data.set} is registered here without a key column` };
 	const columns = keyColumnsOf(description).length;
@@ -191,12 +196,20 @@ function unfit(
 			code: "psi.key_fields",
 			reason: `the job's keys have ${keys.fields.length} fields: dataset ${data.set} needs as many key columns here, or one key column and keys.separator`,
 		};
-	if (trainingRows + heldOutRows > data.maximumRecords)
+	const summed = results.value?.of === peer ? results.value?.column : undefined;
+	if (
+		summed !== undefined &&
+		description.derivation &&
+		!columnsOf(description.features).some(({ name }) => name === summed)
+	)
+		return { code: "psi.no_column", reason: `dataset ${data.set} has no column "${summed}" here to add up` };
+	const records = listedRecords(own);
+	if (records > data.maximumRecords)
 		return {
 			code: "psi.too_many_records",
 			reason: `dataset ${data.set} may have more records here than the job's ${data.maximumRecords} (data.maximumRecords)`,
 		};
-	const listed = (trainingRows + heldOutRows) * keysARecord(keys);
+	const listed = records * keysARecord(keys);
 	if (peer !== undefined && isRecipient(spec, peer) && listed > maximumKeysQueried(spec))
 		return {
 			code: "psi.too_many_keys",

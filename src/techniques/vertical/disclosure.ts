@@ -17,7 +17,8 @@ export const LABEL_HOLDER: Audience = { kind: "submitter" };
 /** Neighboring datasets have the same keys, and differ in whether one organization's row contributes or is zero. */
 export function rowProtection(privacy: StatedPrivacy): Protection {
 	const protection = protectionOf(privacy);
-	return protection.kind === "differential_privacy" ? { ...protection, unit: "aligned_record" } : protection;
+	if (protection.kind !== "differential_privacy") return protection;
+	return { ...protection, unit: protection.unit === "person" ? "aligned_person" : "aligned_record" };
 }
 
 export function splitModelDisclosure(spec: VerticalJob): Disclosure {

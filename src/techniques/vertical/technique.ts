@@ -2,6 +2,8 @@
 
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { choicesIn } from "../../jobs/keys/columnChoices.ts";
+import { keyedGuarantee } from "../../jobs/keys/keyedPersons.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
@@ -37,10 +39,8 @@ export const verticalLearning: Technique<VerticalJob, VerticalJob, VerticalPlan>
 		return {
 			...PLAIN_ROUNDS,
 			rounds: scheduleOf(spec).rounds,
-			promise:
-				privacy.mechanism === "none"
-					? undefined
-					: { mechanism: privacy.mechanism, epsilon: privacy.epsilon, delta: privacy.delta },
+			promise: privacy.mechanism === "none" ? undefined : keyedGuarantee(privacy),
+			choices: choicesIn(spec.data, "model"),
 			alignment: alignmentOf(spec),
 			// The intersection is revealed exactly.
 			isExact: true,
@@ -88,7 +88,7 @@ function verticalJobPlan(spec: VerticalJob, who: Participation, plan: VerticalPl
 			noiseMultiplier: plan.noiseMultiplier,
 			sigmaLocal: plan.sigmaLocal,
 			step: purposeOf(plan.schedule, round).kind,
-			privacyUnit: "record",
+			privacyUnit: ("unit" in spec.privacy && spec.privacy.unit) || "record",
 		}),
 	};
 }

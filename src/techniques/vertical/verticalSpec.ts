@@ -2,11 +2,14 @@
  * The job file of split learning. Each organization holds different columns of the same records, and the
  * submitter also holds the labels.
  */
+
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { modelColumnKeys, requireValidChoices } from "../../jobs/keys/columnChoices.ts";
 import { jobDescription, jobName, minimumSurvivors, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
+import { keyedUnitKeys } from "../../jobs/keys/keyedPersons.ts";
 import { alignedKeys, maximumRecords } from "../psi/alignment.ts";
 
 const norm = z.number().positive().max(1e3);
@@ -32,6 +35,7 @@ export const verticalJobSchema = z.strictObject({
 			.min(2)
 			.max(256)
 			.describe("The classes of the label in the submitter's dataset."),
+		...modelColumnKeys,
 	}),
 	keys: alignedKeys,
 	model: z.discriminatedUnion("kind", [
@@ -86,6 +90,7 @@ export const verticalJobSchema = z.strictObject({
 				),
 			epsilon: z.number().min(0.01).max(1000).describe("The epsilon of the differential privacy guarantee."),
 			delta: z.number().positive().max(1e-2).describe("The delta of the guarantee, such as 1e-6."),
+			...keyedUnitKeys,
 			activationNorm: norm.default(2).describe("The L2 bound on one record's activations at the cut layer."),
 			errorNorm: norm.default(1).describe("The L2 bound on one record's error at the cut layer."),
 			gradientNorm: norm
@@ -117,6 +122,7 @@ export function requireConsistentData({ name, data }: Pick<VerticalJob, "name" |
 	const { classes, records, maximumRecords = records } = data;
 	if (new Set(classes).size !== classes.length) refuse(name, "data.classes names a class twice");
 	if (maximumRecords < records) refuse(name, "data.maximumRecords is below data.records");
+	requireValidChoices(data);
 }
 
 function refuse(job: string, message: string): never {

@@ -91,7 +91,12 @@ it("applies the charter's minimum to a cohort's persons, unless the job has nois
 		};
 		const spec = resolveSpecification(checkAnyJob(job), datasets.require("persons").description);
 		return requireCohortSize(
-			{ spec, charter: charterOf([], { dataRequirements: { minimumRecords } }), self: "" },
+			{
+				spec,
+				charter: charterOf([], { dataRequirements: { minimumRecords } }),
+				self: "",
+				proposal: { submitter: "" },
+			},
 			datasets,
 		);
 	};

@@ -11,6 +11,7 @@ import type { Wait } from "../../../../protocols/wait.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { type AnswerWarning, withWarnings } from "../../../../src/jobs/results/answerWarnings.ts";
 import type { Alignment } from "../../../../src/jobs/traits.ts";
+import { withDrawnRows } from "../../../../src/techniques/psi/keyedRecords.ts";
 import type { KeyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
 import { MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
 import type { Packet } from "../../../network/port.ts";
@@ -64,6 +65,7 @@ class AlignedRecords {
 	readonly #alignment: Alignment;
 	/** Computed once, because the hashes are shuffled and records are looked up by that order. */
 	#records: Promise<KeyRecords> | undefined;
+	#personStarts: Uint32Array | undefined;
 
 	constructor(job: StartedJob, site: LocalWork, alignment: Alignment) {
 		this.#job = job;
@@ -78,7 +80,9 @@ class AlignedRecords {
 	async order(common: Uint8Array): Promise<Learned> {
 		const records = await this.#hashed();
 		const order = await this.#site.onKeys(this.#job, "commonOrder", common, records);
-		await this.#site.siteStates.align(this.#job.jobId, order);
+		// The drawn rows are stored with the order, so every round and restart uses the same ones.
+		const drawn = withDrawnRows(order, { personStarts: this.#personStarts });
+		await this.#site.siteStates.align(this.#job.jobId, drawn);
 		this.#records = undefined;
 		const unreadable = records.placeOf.filter((place) => place < 0).length;
 		return { matches: order.rows.length, records: order.rows.length, unreadable };
@@ -95,7 +99,8 @@ class AlignedRecords {
 
 	async #hash(): Promise<KeyRecords> {
 		const context = hashFields("althing/psi-context/1", this.#job.jobId);
-		const keys = await this.#site.keys(this.#job);
+		const { keys, personStarts } = await this.#site.keys(this.#job);
+		this.#personStarts = personStarts;
 		return this.#site.onKeys(
 			this.#job,
 			"keyRecords",
@@ -149,8 +154,9 @@ class AlignedRun implements Run {
 		const { siteStates } = this.#site;
 		if ((await siteStates.order(jobId)) !== undefined) return;
 		const context = hashFields("althing/vertical-alignment/1", jobId);
-		const keys = await this.#site.keys(this.#job);
-		await siteStates.align(jobId, await this.#site.onKeys(this.#job, "orderByKey", keys, context));
+		const records = await this.#site.keys(this.#job);
+		const order = await this.#site.onKeys(this.#job, "orderByKey", records.keys, context);
+		await siteStates.align(jobId, withDrawnRows(order, records));
 	}
 
 	/** @throws AlthingError `job.invalid` for too many organizations */

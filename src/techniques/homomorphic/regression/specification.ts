@@ -2,11 +2,13 @@
  * The job file of a vertical regression under homomorphic encryption. The submitter holds the labels and
  * optionally some columns; the other organization holds more columns of the same records.
  */
+
 import { z } from "zod";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../../crypto/primitives/identity.ts";
+import { modelColumnKeys, requireValidChoices } from "../../../jobs/keys/columnChoices.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
 import { alignedKeys, maximumRecords } from "../../psi/alignment.ts";
 import { encryptionKeys } from "../securityBits.ts";
@@ -32,6 +34,7 @@ export const encryptedJobSchema = z.strictObject({
 			.describe(
 				"peer IDs of the submitter and the other organization with columns; required if the job has more than two participants",
 			),
+		...modelColumnKeys,
 	}),
 	keys: alignedKeys,
 	model: z
@@ -112,6 +115,7 @@ export function requireConsistent(spec: EncryptedJob, where: string): EncryptedJ
 		refuse("data.from must name two different organizations");
 	if (training.batch > trainedRecords(spec))
 		refuse(`training.batch must not exceed the ${trainedRecords(spec)} training records`);
+	requireValidChoices(data);
 	return spec;
 }
 

@@ -9,6 +9,7 @@ import { ciphertextBytes } from "../../../../crypto/homomorphic/coefficientRing.
 import { productLayout } from "../../../../crypto/homomorphic/maskedProducts.ts";
 import { LIBRARY_BYTES } from "../../../../crypto/homomorphic/seal.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { choicesIn } from "../../../jobs/keys/columnChoices.ts";
 import type { OwnRecords, Unfit } from "../../../jobs/ownRecords.ts";
 import { hashedParticipation } from "../../../jobs/participation.ts";
 import { listedAnswer } from "../../../jobs/results/listing.ts";
@@ -46,6 +47,7 @@ export const encryptedRegressions: Technique<EncryptedJob, EncryptedJob, Encrypt
 			safeguards: ["homomorphic_encryption"],
 			bringsRecords: (peer) => data.from?.includes(peer) ?? true,
 			promise: undefined,
+			choices: choicesIn(data, "model"),
 			alignment: alignmentOf(spec),
 			isExact: true,
 			comparesKeys: true,

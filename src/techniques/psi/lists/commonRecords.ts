@@ -76,11 +76,13 @@ export interface CommonFileRequest extends KeyHashing {
 /**
  * Writes the records of the intersection to a UTF-8 CSV file, with their keys as written.
  * @param keys the same keys that the list was built from
+ * @param positionOf returns the index in the source of a record in the current block
  * @throws AlthingError `data.changed` if they differ, and any error of the source
  */
 export async function writeCommonRecords(
 	keys: AsyncIterable<readonly string[]>,
 	{ directory, records: all, common, path, context, forms }: CommonFileRequest,
+	positionOf = (record: number) => record,
 ): Promise<CommonRecords> {
 	const expected = await listedPairs(directory);
 	const byRecord = new Partitions(join(directory, "wanted"), { words: 4, sortedWords: 2, expected });
@@ -105,7 +107,12 @@ export async function writeCommonRecords(
 			const found = commonKeysOf(key, matchOf, { context, forms });
 			// Both organizations take a record's best pass, so a match number on both lists is a one-to-one link.
 			for (const { match, compared } of hasPasses ? found.slice(0, 1) : found) {
-				const cells = [match + 1, record + 1, shownKey(key, forms), ...(hasPasses ? [passOf(compared)] : [])];
+				const cells = [
+					match + 1,
+					positionOf(record) + 1,
+					shownKey(key, forms),
+					...(hasPasses ? [passOf(compared)] : []),
+				];
 				lines.add(match, record, `${csvLine(cells)}\n`);
 			}
 			records++;

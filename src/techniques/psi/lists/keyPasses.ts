@@ -1,12 +1,14 @@
 /** The streaming passes over a dataset's keys. */
-import { AlthingError } from "../../../../crypto/error.ts";
+
 import { chunksUntil } from "../../../data/batches/streamedPass.ts";
 import type { RecordSource } from "../../../data/columns.ts";
 import type { KeyForms } from "../../../data/keys/keyForms.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
 import { type KeyReportRequest, reportOnKeys } from "../report/keyReport.ts";
 import { areUsable } from "../report/outcomes.ts";
 import type { KeyReport } from "../report/schema.ts";
 import { type CommonFileRequest, type CommonRecords, writeCommonRecords } from "./commonRecords.ts";
+import { type KeyBlock, keyBlocks } from "./keyBlocks.ts";
 import { type KeyListRequest, type ListedKeys, listKeys } from "./keyList.ts";
 
 /** The request and result of each kind of pass. */
@@ -28,18 +30,20 @@ export type KeyPassResult<K extends Kind = Kind> = KeyPasses[K]["result"];
 
 /**
  * @param numberOf see {@link listKeys}
+ * @param positionOf see {@link writeCommonRecords}
  * @throws AlthingError `psi.same_keys`, `data.changed`, and any error of the source
  */
 export function passOverKeys(
 	keys: AsyncIterable<readonly string[]>,
 	pass: KeyPass,
 	numberOf?: (record: number) => number,
+	positionOf?: (record: number) => number,
 ): Promise<KeyPassResult> {
 	switch (pass.kind) {
 		case "list":
 			return listKeys(keys, pass.request, numberOf);
 		case "write":
-			return writeCommonRecords(keys, pass.request);
+			return writeCommonRecords(keys, pass.request, positionOf);
 		case "report":
 			return reportOnKeys(keys, pass.request);
 		case "check":
@@ -53,25 +57,32 @@ export function columnIn(pass: KeyPass): string | undefined {
 }
 
 /**
- * A pass over a source with a key column.
+ * A pass over a source with a key column. Reports and checks read every row, so they reveal nothing about a cohort.
+ * @param source opened with the registered schema
+ * @param schema the registered schema, or an effective one that selects a cohort
  * @throws AlthingError `psi.no_column`, and as {@link passOverKeys}
  */
-export function passOver(source: RecordSource, pass: KeyPass, signal?: AbortSignal): Promise<KeyPassResult> {
-	const column = columnIn(pass);
-	if (column === undefined) return passOverKeys(keysOf(source, signal), pass);
-	const place = source.columns.indexOf(column);
-	if (place < 0)
-		throw new AlthingError("psi.no_column", `The records have no column "${column}" to add up.`, { column });
-	let block = { first: 0, values: new Float64Array() };
-	const keys = async function* () {
-		let first = 0;
-		for await (const { keys: some = [], columns } of chunksUntil(source, signal)) {
-			block = { first, values: columns[place] as Float64Array<ArrayBuffer> };
-			yield some;
-			first += some.length;
+export function passOver(
+	source: RecordSource,
+	schema: DatasetSchema,
+	pass: KeyPass,
+	signal?: AbortSignal,
+): Promise<KeyPassResult> {
+	if (pass.kind === "report" || pass.kind === "check") return passOverKeys(keysOf(source, signal), pass);
+	let block: KeyBlock;
+	let first = 0;
+	async function* keys() {
+		for await (block of keyBlocks(source, schema, columnIn(pass), signal)) {
+			yield block.keys;
+			first += block.keys.length;
 		}
-	};
-	return passOverKeys(keys(), pass, (record) => block.values[record - block.first] as number);
+	}
+	return passOverKeys(
+		keys(),
+		pass,
+		(record) => block.values[record - first]!,
+		(record) => block.positions[record - first]!,
+	);
 }
 
 /** Yields the keys of a source that has a key column. */

@@ -2,11 +2,18 @@
  * An organization's single publication to all participants: its trees and, from the label holder, the
  * randomized labels.
  */
+
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
+import {
+	derivationKeysOf,
+	effectiveSchema,
+	registeredSchemaOf,
+} from "../../../data/derivation/effectiveSchema.ts";
 import { columnsOf, type Features } from "../../../data/features/featureColumns.ts";
-import { registeredSchemaShape } from "../../../data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../data/schema.ts";
+import { isSameValue } from "../../../data/schemaDifferences.ts";
 import { MAX_STEP } from "./gradients.ts";
 import type { ModelPart, PartTree } from "./model.ts";
 import { outputsOf, type VerticalTreesJob } from "./specification.ts";
@@ -65,7 +72,7 @@ export function decodePublication({ data, model }: VerticalTreesJob, bytes: Uint
 	const isLabels = (labels: Uint8Array) =>
 		labels.length === data.records && labels.every((label) => label < data.classes.length);
 	const schema = z.strictObject({
-		description: registeredSchemaShape.refine(
+		description: datasetSchemaShape.refine(
 			(one) => encodeCanonical(one as never).length <= MAX_DESCRIPTION_BYTES,
 		),
 		trees: z.array(z.unknown()).length(model.trees),
@@ -73,6 +80,7 @@ export function decodePublication({ data, model }: VerticalTreesJob, bytes: Uint
 	});
 	try {
 		const { trees, ...rest } = schema.parse(decodeCanonical(bytes, bytes.length));
+		requireDerivable(rest.description);
 		const columns = z.int().min(1).max(MAX_COLUMNS).parse(columnCount(rest.description.features));
 		return {
 			...rest,
@@ -81,6 +89,13 @@ export function decodePublication({ data, model }: VerticalTreesJob, bytes: Uint
 	} catch (cause) {
 		throw badPublication("trees or labels that do not fit the job", cause);
 	}
+}
+
+/** Scoring runs a part's derivation, so its features must be those that the derivation yields. */
+function requireDerivable(schema: DatasetSchema): void {
+	const rebuilt = effectiveSchema(registeredSchemaOf(schema), derivationKeysOf(schema), "model");
+	if (!isSameValue(rebuilt, schema))
+		throw badPublication("a schema that does not follow from its derivation");
 }
 
 /** Counts columns without listing them, because a peer's schema may declare billions. */

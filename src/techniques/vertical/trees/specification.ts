@@ -1,9 +1,11 @@
 /** The job file of vertical boosted trees. */
+
 import { z } from "zod";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { minimumSurvivors, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
+import { keyedUnitKeys } from "../../../jobs/keys/keyedPersons.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import { requireConsistentData, verticalJobSchema } from "../verticalSpec.ts";
 
@@ -60,8 +62,9 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 			.number()
 			.min(0.1)
 			.max(24)
-			.describe("The privacy loss of a row at any one organization, over the whole job."),
+			.describe("The privacy loss of a row or person at any one organization, over the whole job."),
 		delta: z.number().min(1e-10).max(1e-2).describe("The delta of the guarantee, such as 1e-6."),
+		...keyedUnitKeys,
 		labelEpsilon: z
 			.number()
 			.min(0.05)

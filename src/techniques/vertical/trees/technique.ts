@@ -2,6 +2,8 @@
 
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { choicesIn } from "../../../jobs/keys/columnChoices.ts";
+import { keyedGuarantee } from "../../../jobs/keys/keyedPersons.ts";
 import { hashedParticipation, type Participation } from "../../../jobs/participation.ts";
 import type { SumPlan } from "../../../jobs/sumRounds.ts";
 import type { Technique } from "../../../jobs/technique.ts";
@@ -32,11 +34,12 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 	hash: verticalTreesHash,
 	traits: (spec) => {
 		const { privacy, model } = spec;
-		const { mechanism, epsilon, delta } = privacy;
+		const { mechanism } = privacy;
 		return {
 			...PLAIN_ROUNDS,
 			rounds: roundsOf(spec),
-			promise: { mechanism, epsilon, delta },
+			promise: keyedGuarantee(privacy),
+			choices: choicesIn(spec.data, "model"),
 			alignment: alignmentOf(spec),
 			// The intersection is revealed exactly.
 			isExact: true,
@@ -94,6 +97,6 @@ function jobPlan(spec: VerticalTreesJob, who: Participation, plan: VerticalTrees
 			kind: "none",
 			because: "vertical trees need their records in the order of the other organizations",
 		},
-		mechanism: () => ({ ...plan, privacyUnit: "record" }),
+		mechanism: () => ({ ...plan, privacyUnit: spec.privacy.unit ?? "record" }),
 	};
 }

@@ -13,7 +13,7 @@ function opened(round: number, keys: readonly string[] | undefined) {
 			order: async (jobId: string) => orders.get(jobId),
 			align: async (jobId: string, order: CommonOrder) => void orders.set(jobId, order),
 		},
-		keys: async () => keys ?? Promise.reject(new Error("the data set is gone")),
+		keys: async () => (keys ? { keys } : Promise.reject(new Error("the data set is gone"))),
 		onKeys: async (_: unknown, name: string, ...given: Parameters<typeof orderByKey>) => {
 			expect(name).toBe("orderByKey");
 			return orderByKey(...given);

@@ -1,5 +1,6 @@
 /** Three nodes over real stores, ledgers and threads of computations, in one process. */
-import { mkdtemp, rm } from "node:fs/promises";
+
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { vi } from "vitest";
@@ -9,6 +10,7 @@ import {
 	signingKeyFromSeed,
 } from "../../../../crypto/primitives/identity.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
+import { Datasets } from "../../../../node/data/datasets.ts";
 import type { JobPolicy } from "../../../../node/jobs/admission/acceptance.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
 import type { Network } from "../../../../node/network/port.ts";
@@ -28,6 +30,12 @@ export interface Registered {
 	readonly dataset: Dataset;
 }
 
+/** A CSV file, which the node registers and reads as a daemon does. */
+export interface TableFile {
+	readonly schema: Record<string, unknown>;
+	readonly csv: string;
+}
+
 interface Node {
 	readonly jobs: Jobs;
 	readonly store: Store;
@@ -36,6 +44,8 @@ interface Node {
 	/** In force: a test changes it as a restart with another configuration would. */
 	readonly policy: { -readonly [Key in keyof JobPolicy]: JobPolicy[Key] };
 }
+
+const NO_TRAINERS = { forget: async () => {}, named: async (job: unknown) => job };
 
 async function* inTwoBlocks(keys: readonly string[]): AsyncIterable<readonly string[]> {
 	yield keys.slice(0, 2);
@@ -48,6 +58,7 @@ export class ComputingNodes {
 	readonly fatal: unknown[] = [];
 	readonly #charter: Charter;
 	readonly #world = new SimulatedWorld({ clock: realClock, seed: 1 });
+	readonly #registries: Datasets[] = [];
 	#directory = "";
 
 	private constructor(organizations: number) {
@@ -75,11 +86,40 @@ export class ComputingNodes {
 		return all;
 	}
 
+	/** @param files by organization: its table, which it registers as `set` */
+	static async withFiles(
+		set: string,
+		files: readonly TableFile[],
+		policy: Pick<JobPolicy, "techniques"> & Partial<JobPolicy>,
+	): Promise<ComputingNodes> {
+		const all = new ComputingNodes(files.length);
+		all.#directory = await mkdtemp(join(tmpdir(), "althing-computing-"));
+		for (const [place, file] of files.entries()) await all.#open("", place, {}, policy, { ...file, set });
+		return all;
+	}
+
+	async #registry(store: Store, budgets: Budgets, { set, schema, csv }: TableFile & { set: string }) {
+		const path = join(this.#directory, `${this.#registries.length}.csv`);
+		await writeFile(path, csv);
+		const streaming = { batchMemoryMiB: 8, engineMemoryMiB: 256, engineThreads: 1, thresholdMiB: 1 };
+		const datasets = await Datasets.open(
+			store,
+			(...account) => budgets.openAccount(...account),
+			() => [],
+			streaming,
+			() => ({ jobs: NO_TRAINERS }) as never,
+		);
+		this.#registries.push(datasets);
+		await datasets.add({ name: set, path, description: schema, accept: true });
+		return datasets;
+	}
+
 	async #open(
 		technique: string,
 		place: number,
 		data: Readonly<Record<string, Registered>>,
 		policy: Partial<JobPolicy> = {},
+		file?: TableFile & { readonly set: string },
 	): Promise<void> {
 		const self = this.keys[place]!;
 		const store = await openStore({ directory: join(this.#directory, `${place}`), key: new Uint8Array(32) });
@@ -115,7 +155,7 @@ export class ComputingNodes {
 				requireUnchanged: async () => {},
 				records: async (name: string) => data[name]?.dataset,
 				source: (name: string) => data[name]?.dataset,
-				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
+				attachedJobs: NO_TRAINERS,
 				streams: {
 					forget: async () => {},
 					overKeys: ({ keys = [], columns, features }: Dataset, pass: KeyPass) => {
@@ -128,7 +168,8 @@ export class ComputingNodes {
 			onFatal: (error) => this.fatal.push(error),
 		});
 		const inForce = { ...options.policy, ...policy };
-		const jobs = await Jobs.open({ ...options, policy: inForce });
+		const datasets = file ? await this.#registry(store, budgets, file) : options.datasets;
+		const jobs = await Jobs.open({ ...options, datasets, policy: inForce });
 		this.nodes.push({ jobs, store, budgets, network: options.network, policy: inForce });
 	}
 
@@ -139,7 +180,10 @@ export class ComputingNodes {
 
 	/** Submits the job. @returns what each is told when it is over */
 	async answersTo(file: string): Promise<unknown[]> {
-		const { id } = await this.submit(file);
+		return this.answersOf((await this.submit(file)).id);
+	}
+
+	answersOf(id: string): Promise<unknown[]> {
 		return Promise.all(
 			this.nodes.map(async ({ jobs }) => {
 				await vi.waitUntil(
@@ -162,6 +206,7 @@ export class ComputingNodes {
 
 	async close(): Promise<void> {
 		await Promise.all(this.nodes.map(({ jobs }) => jobs.stop()));
+		await Promise.all(this.#registries.map(({ streams }) => streams.stop()));
 		for (const { store } of this.nodes) await store.close();
 		await rm(this.#directory, { recursive: true });
 	}

@@ -1,0 +1,127 @@
+/** Persons, cohorts and derived columns in jobs that compare keys, as far as schemas and public sizes decide. */
+import { describe, expect, it } from "vitest";
+import { requireCharter } from "../../../node/jobs/admission/acceptance.ts";
+import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
+import { ownSchema, unfitFor } from "../../../src/catalog/ownSchema.ts";
+import { checkAnyJob } from "../../../src/catalog/specification.ts";
+import { derivationOf, disclosureOf } from "../../../src/catalog/techniques.ts";
+import { MAX_DERIVATION_LENGTH } from "../../../src/data/derivation/keys.ts";
+import { registeredSchemaShape } from "../../../src/data/schema.ts";
+import { listedRecords } from "../../../src/jobs/keys/keyedPersons.ts";
+import { charter, keys } from "../../node/jobs/judging.ts";
+
+const [us, them, third] = keys.map(({ peer }) => peer) as [string, string, string];
+const NOISE = { mechanism: "site_gaussian", epsilon: 1, delta: 1e-6, unit: "person" };
+
+const psi = (data: object = {}, privacy: object = { mechanism: "none" }) =>
+	checkAnyJob({
+		name: "common",
+		technique: "psi",
+		data: { set: "visits", from: [us, them], ...data },
+		results: { kind: "count" },
+		privacy,
+	});
+
+const trees = (data: object = {}) =>
+	checkAnyJob({
+		name: "trees",
+		technique: "vertical_learning",
+		data: { set: "visits", records: 50, classes: ["no", "yes"], ...data },
+		model: { kind: "boosted_trees" },
+		privacy: NOISE,
+	});
+
+function own(ids: object = { key: "patient", person: "patient" }) {
+	const number = { kind: "number", bounds: [0, 100] };
+	const features = { scale: "symmetric", columns: { age: number, stay: number } };
+	const description = registeredSchemaShape.parse({ name: "visits", features, ...ids });
+	return { description, trainingRows: 80, heldOutRows: 20, publicRows: 5000, peer: us, submitted: false };
+}
+
+describe("persons", () => {
+	const byVisit = own({ key: "visit", person: "patient" });
+
+	it("must be the key, except in an exact intersection", () => {
+		for (const job of [psi({}, NOISE), trees()]) {
+			expect(unfitFor(job, own())).toBeUndefined();
+			for (const other of [byVisit, own({ key: ["patient", "visit"], person: "patient" })])
+				expect(unfitFor(job, other)?.code).toBe("policy.unit");
+		}
+		expect(unfitFor(psi(), byVisit)).toBeUndefined();
+	});
+
+	it("determine the padding and the limits, unless the key is another column", () => {
+		expect([own(), byVisit].map(listedRecords)).toEqual([100, 5000]);
+		expect(unfitFor(psi({ maximumRecords: 100 }), own())).toBeUndefined();
+		expect(unfitFor(psi({ maximumRecords: 99 }), own())?.code).toBe("psi.too_many_records");
+		expect(unfitFor(psi({ maximumRecords: 4999 }), byVisit)?.code).toBe("psi.too_many_records");
+	});
+
+	it("are protected at one organization only", () => {
+		expect(() => psi({}, { ...NOISE, sitesPerPerson: 2 })).toThrow(/sitesPerPerson.*does not apply/);
+		const under = (privacyFloor: object) => () => requireCharter(trees(), charter({ privacyFloor }));
+		expect(under({ privacyUnit: "person" })).not.toThrow();
+		expect(under({ minimumSitesPerPerson: 2 })).toThrow("minimumSitesPerPerson");
+		const { items } = stateDisclosure(trees(), { nameOf: String });
+		expect(items.find(({ id }) => id === "own_contribution")?.protectionText).toMatch(
+			/per person at one organization.*drawn at random/,
+		);
+	});
+});
+
+describe("cohorts and columns", () => {
+	it("apply everywhere or at one organization, and the label at the submitter", () => {
+		const derive = { long: { expression: "stay > 7" } };
+		const job = trees({ derive, label: "long", at: { [us]: { where: "age>50" } } });
+		expect(ownSchema(job, own())).toMatchObject({
+			label: { kind: "none" },
+			derivation: { where: "age > 50" },
+		});
+		const submitter = { ...own(), peer: them, submitted: true };
+		expect(ownSchema(job, submitter).label).toMatchObject({ column: "long" });
+		expect(ownSchema(job, submitter).derivation?.where).toBeUndefined();
+		expect(unfitFor(job, submitter)).toBeUndefined();
+		expect(unfitFor(trees({ derive }), submitter)?.code).toBe("vertical.other_classes");
+	});
+
+	it("are type-checked by each participant with records", () => {
+		const job = psi({ where: "weight > 50" });
+		expect(unfitFor(job, own())).toMatchObject({ code: "expression.invalid", reason: /weight/ });
+		expect(ownSchema(job, { ...own(), peer: third }).derivation).toBeUndefined();
+	});
+
+	it.each([
+		[{ where: "age >" }, /data\.where/],
+		[{ at: { [us]: { derive: { a: { expression: "(1" } } } } }, /derive\.a/],
+		[{ where: "age > 1", at: { [us]: { where: "age > 2" } } }, /already applies/],
+		[{ at: { [third]: { where: "age > 1" } } }, /contributes no records/],
+		[{ at: { harbor: { where: "age > 1" } } }, /peer IDs/],
+		[{ label: "age" }, /unknown key "label"/],
+	])("are refused at submission: %#", (data, message) => {
+		expect(() => psi(data)).toThrow(message);
+	});
+
+	it("share one limit on length at each organization", () => {
+		const expression = "1".padEnd(MAX_DERIVATION_LENGTH / 8);
+		const derive = Array.from({ length: 7 }, (_, i) => ({ name: `c${i}`, expression }));
+		const withWhere = (more: number) => () =>
+			psi({ derive, at: { [us]: { where: "true".padEnd(expression.length + more) } } });
+		expect(withWhere(0)).not.toThrow();
+		expect(withWhere(1)).toThrow("the limit is");
+	});
+
+	it("must name members", () => {
+		const job = trees({ at: { [us]: { where: "age > 1" } } });
+		expect(() => requireCharter(job, charter({}, keys.slice(1)))).toThrow("not a member");
+	});
+
+	it("are stated in canonical form, and disclosed unless noise covers them", () => {
+		const data = { at: { [us]: { where: "age>50" } } };
+		expect(derivationOf(psi(data), () => "Harbor")).toEqual([
+			{ label: "cohort at Harbor", value: "rows where age > 50" },
+		]);
+		const jobs = [psi(data), trees(data), psi(data, NOISE), psi(), trees()];
+		const testsKeys = jobs.map((job) => disclosureOf(job).items.some(({ id }) => id === "cohort_membership"));
+		expect(testsKeys).toEqual([true, true, false, false, false]);
+	});
+});
