@@ -88,8 +88,10 @@ it("counts persons with noise, and refuses to count their rows", { tags: "slow" 
 	const [answer] = await nodes.answersTo(psi({}, { results, privacy: { ...privacy, unit: "person" } }));
 	const { matches, standardError } = answer as { matches: number; standardError: number };
 	expect(Math.abs(matches - PATIENTS.length)).toBeLessThan(8 * standardError);
-	const { problems } = await nodes.nodes[0]!.jobs.check({ text: psi({}, { results, privacy }) });
-	expect(problems).toMatchObject([{ code: "policy.unit" }]);
+	const { id } = await nodes.submit(psi({}, { results, privacy }));
+	const shown = () => nodes.nodes[0]!.jobs.show({ job: id });
+	await vi.waitUntil(async () => (await shown()).state === "rejected", { timeout: 20_000 });
+	expect((await shown()).reason).toContain("Add `privacy.unit: person`");
 });
 
 it("trains vertical trees on derived columns, and scores a file with them", { tags: "slow" }, async () => {
