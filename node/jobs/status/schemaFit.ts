@@ -2,12 +2,14 @@
  * Compares a job with the members' published schemas. The result is only advice, because a member that lies about its
  * schema must not be able to stop a submission.
  */
+
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { acceptancesNeeded } from "../../../protocols/agreement/index.ts";
 import { type Charter, electorateOf } from "../../../protocols/federation/index.ts";
 import type { OfferList } from "../../../protocols/offers/offerList.ts";
+import { unfitFor } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { RegisteredSchema } from "../../../src/data/schema.ts";
 import { schemaDifferences } from "../../../src/data/schemaDifferences.ts";
@@ -54,7 +56,7 @@ function fitOf(peer: PeerId, { spec, submitter }: Proposed, { own, offersOf }: K
 			: withoutOffer(offersOf(peer), set);
 	// Sizes and file headers are not published, so assume a size that every job accepts, and the submitter's header.
 	const assumed = { trainingRows: alignment?.fewest ?? 0, heldOutRows: 0, columns: own?.columns ?? [] };
-	const unfit = techniqueOf(spec).unfit(spec, { ...assumed, description, submitted, peer });
+	const unfit = unfitFor(spec, { ...assumed, description, submitted, peer });
 	const reason = unfit?.reason ?? unitMismatch(promise, set, description);
 	if (reason === undefined) return { fit: "matches", message: "has a matching schema" };
 	const differs = { fit: "differs", message: `would refuse: ${reason}` } as const;

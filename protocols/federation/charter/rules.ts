@@ -23,7 +23,7 @@ export const unitRuleKeys = {
 		.max(MAX_SITES_PER_PERSON)
 		.optional()
 		.describe(
-			"The minimum `privacy.sitesPerPerson` of a job with differential privacy. A value above 1 also requires `privacy.unit: person`. It does not apply to local queries or single-organization jobs, which read one organization's rows only.",
+			"The minimum `privacy.sitesPerPerson` of a job with differential privacy. A value above 1 also requires `privacy.unit: person`, and refuses PSI and vertical learning with noise. It does not apply to local queries or single-organization jobs, which read one organization's rows only.",
 		),
 };
 

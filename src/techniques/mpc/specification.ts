@@ -5,9 +5,9 @@ import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../crypto/primitives/identity.ts";
-import { derivationKeysIn } from "../../data/derivation/keys.ts";
 import { keysSchema } from "../../data/keys/keyForms.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
+import { cohortKeys, requireValidChoices } from "../../jobs/keys/columnChoices.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
 import {
 	type ContributionChoice,
@@ -93,6 +93,9 @@ const sharedJobSchema = z.strictObject({
 			.describe(
 				"with data.records: a public upper bound on each organization's number of records; 1000000 by default",
 			),
+		at: cohortKeys.at.describe(
+			"with data.records: cohorts and derived columns for single organizations, by peer ID. data.where and data.derive apply at every organization with records",
+		),
 	}),
 	keys: keysSchema
 		.optional()
@@ -160,9 +163,9 @@ export function requireConsistent(spec: MpcJob, where: string): MpcJob {
 	if (contradiction !== undefined) refuse(contradiction);
 	const { records, maximumRecords } = spec.data;
 	if (records === undefined) {
-		if (maximumRecords !== undefined || spec.keys !== undefined)
+		if (maximumRecords !== undefined || spec.keys !== undefined || spec.data.at !== undefined)
 			refuse(
-				"data.maximumRecords and keys apply only to vertically partitioned data. Set data.records too, or leave them out",
+				"data.at, data.maximumRecords and keys apply only to vertically partitioned data. Set data.records too, or leave them out",
 			);
 		return spec;
 	}
@@ -183,10 +186,11 @@ export function requireConsistent(spec: MpcJob, where: string): MpcJob {
 		refuse(
 			"data.description cannot be combined with data.records, because each organization has its own schema. Leave it out",
 		);
-	for (const key of Object.keys(derivationKeysIn(spec.data) ?? {}))
+	if ((spec.data.label ?? spec.data.features) !== undefined)
 		refuse(
-			`data.${key} cannot be combined with data.records, because each organization has its own schema. Leave it out`,
+			"data.label and data.features cannot be combined with data.records, because the program names its columns. Leave them out",
 		);
+	requireValidChoices(spec.data);
 	if (conditions.length > 0)
 		refuse(
 			"program.where cannot be combined with data.records, because it would span several organizations' columns. Leave it out",

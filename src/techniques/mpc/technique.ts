@@ -7,6 +7,7 @@ import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
+import { choicesIn } from "../../jobs/keys/columnChoices.ts";
 import { contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
@@ -67,7 +68,12 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 			isExact: privacy.mechanism === "none",
 			...(spec.data.records === undefined
 				? {}
-				: { alignment: alignmentOf(spec), samplesAligned: true, comparesKeys: true }),
+				: {
+						alignment: alignmentOf(spec),
+						samplesAligned: true,
+						comparesKeys: true,
+						choices: choicesIn(data, "statistics"),
+					}),
 			recorded: { privacy, mechanism: privacy.mechanism, model: program },
 		};
 	},

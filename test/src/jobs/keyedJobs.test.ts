@@ -110,6 +110,29 @@ describe("cohorts and columns", () => {
 		expect(withWhere(1)).toThrow("the limit is");
 	});
 
+	it("need joined records in an MPC job", () => {
+		const columns = ["age", "days"].map((column) => ({ column, bounds: [0, 100] }));
+		const mpc = (data: object) =>
+			checkAnyJob({
+				name: "joined",
+				technique: "secure_mpc",
+				protocol: "secret_sharing",
+				data: {
+					set: "visits",
+					at: { [us]: { derive: { days: { expression: "stay * 7", bounds: [0, 700] } } } },
+					...data,
+				},
+				program: { name: "correlation", columns },
+				privacy: { mechanism: "none" },
+			});
+		expect(ownSchema(mpc({ records: 50 }), own()).derivation?.columns).toMatchObject([{ name: "days" }]);
+		expect(unfitFor(mpc({ records: 50 }), own({ key: "visit", person: "patient" }))?.code).toBe(
+			"policy.unit",
+		);
+		expect(() => mpc({})).toThrow("data.at");
+		expect(() => mpc({ records: 50, label: "age" })).toThrow("data.label");
+	});
+
 	it("must name members", () => {
 		const job = trees({ at: { [us]: { where: "age > 1" } } });
 		expect(() => requireCharter(job, charter({}, keys.slice(1)))).toThrow("not a member");
