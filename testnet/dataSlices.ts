@@ -5,7 +5,7 @@
 import { writeFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { loadCatalogDataset } from "../node/data/catalogRecords.ts";
-import { cellOf } from "../node/models/rows.ts";
+import { cellOf } from "../node/models/cells.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { type Dataset, gather } from "../src/data/dataset.ts";
 import { columnsOf } from "../src/data/features/featureColumns.ts";

@@ -3,7 +3,8 @@
  * privacy.
  */
 
-import { cellOf, namedPredictions } from "../node/models/rows.ts";
+import { cellOf } from "../node/models/cells.ts";
+import { namedPredictions } from "../node/models/rows.ts";
 import { trainTrees } from "../src/analysis/simulation/trees.ts";
 import type { Dataset } from "../src/data/dataset.ts";
 import { gather } from "../src/data/dataset.ts";

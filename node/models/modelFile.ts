@@ -2,13 +2,20 @@
 import { readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
+import type { DerivationKeys } from "../../src/data/derivation/keys.ts";
+import { jobKeysIn } from "../../src/learning/formats/derivationJson.ts";
 import { importLayersModel, weightFilesOf } from "../../src/learning/formats/layersModelImport.ts";
-import { importOnnx } from "../../src/learning/formats/onnx.ts";
+import { derivationInOnnx, importOnnx } from "../../src/learning/formats/onnx.ts";
 import { importSafetensors } from "../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 
 /** The allowance for headers and graphs, in addition to the weights. */
 const BESIDE_WEIGHTS_BYTES = 4 * 2 ** 20;
+
+export interface ModelInFile extends TrainedModel {
+	/** The cohort and columns of the job that trained it, if the file states them. */
+	readonly data?: DerivationKeys | undefined;
+}
 
 /**
  * Imports a model file.
@@ -19,8 +26,11 @@ const BESIDE_WEIGHTS_BYTES = 4 * 2 ** 20;
  *   `learning.invalid_safetensors`, `learning.invalid_layers_model`, `learning.invalid_model`,
  *   `learning.not_finite`
  */
-export async function readModelFile(path: string, largestBytes: number): Promise<TrainedModel> {
-	if (path.endsWith(".onnx")) return importOnnx(await bytesOf(path, largestBytes));
+export async function readModelFile(path: string, largestBytes: number): Promise<ModelInFile> {
+	if (path.endsWith(".onnx")) {
+		const bytes = await bytesOf(path, largestBytes);
+		return { ...importOnnx(bytes), data: jobKeysIn(derivationInOnnx(bytes)) };
+	}
 	if (path.endsWith(".safetensors")) return importSafetensors(await bytesOf(path, largestBytes));
 	if (path.endsWith(".xgboost.json"))
 		throw unreadable(path, "it contains trees, and a job can continue only from a network");
@@ -33,7 +43,8 @@ export async function readModelFile(path: string, largestBytes: number): Promise
 			parts.push(part);
 			left -= part.length;
 		}
-		return importLayersModel({ modelJson, weights: Buffer.concat(parts) });
+		const trained = importLayersModel({ modelJson, weights: Buffer.concat(parts) });
+		return { ...trained, data: jobKeysIn(JSON.parse(modelJson).userDefinedMetadata?.derivation) };
 	}
 	throw unreadable(path, "it must be an .onnx file, a .safetensors file, or the model.json of a LayersModel");
 }

@@ -33,6 +33,7 @@ import {
 	type RecordedModelsOptions,
 } from "./recordedModels.ts";
 import { factsOf, shownMetrics } from "./records.ts";
+import { outsideCohort } from "./rows.ts";
 import { StartingModels } from "./startingModels.ts";
 import { JobTrees, type TreeOptions } from "./trees/jobTrees.ts";
 
@@ -181,8 +182,10 @@ export class Models implements ModelService {
 		rows: PredictedRow[];
 		personal?: boolean | undefined;
 	}): Promise<Predictions> {
-		const { model } = await this.#recorded.find(job);
-		return await model.predict(rows, personal);
+		const { model, spec } = await this.#recorded.find(job);
+		const predictions = await model.predict(rows, personal);
+		const outside = outsideCohort(rows, spec.data.description);
+		return outside === undefined ? predictions : { ...predictions, outsideCohort: outside };
 	}
 
 	/** Returns the ids of finished jobs with several participants and a shared model. */

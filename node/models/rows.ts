@@ -1,13 +1,17 @@
 /** Converts user-supplied rows to model features, and model outputs to predictions. */
 import { AlthingError } from "../../crypto/error.ts";
-import { codeOf } from "../../src/data/features/cellCodes.ts";
-import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
+import {
+	cohortTest,
+	computedCodes,
+	countOutside,
+	featureComputation,
+} from "../../src/data/derivation/modelInputs.ts";
+import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { unitOf } from "../../src/learning/formats/describedRecords.ts";
 import type { PredictedRow, Predictions } from "../api/jobs/models.ts";
-
-export type Cell = string | number | boolean | null;
+import { type Cell, codeReader } from "./cells.ts";
 
 /**
  * Encodes rows as a row-major [rows, inputs] matrix, in the same way as the training records. Input and
@@ -26,13 +30,31 @@ export function featuresOf(
 }
 
 /**
- * Validates rows and returns their codes (data/features/featureEncoder.ts) as a row-major [rows, columns]
- * matrix.
+ * Validates rows and returns the codes of the model's features (data/features/featureEncoder.ts), derived ones
+ * included, as a row-major [rows, features] matrix. Input and errors are as for {@link inputCodesOf}.
+ */
+export function codesOf(rows: readonly PredictedRow[], description: DatasetSchema): Float64Array {
+	const given = inputCodesOf(rows, description);
+	if (description.derivation === undefined) return given;
+	const computation = featureComputation(description);
+	const { inputs } = computation;
+	const byName = inputs.map(
+		({ name }, at) => [name, Float64Array.from(rows, (_, row) => given[row * inputs.length + at]!)] as const,
+	);
+	const codes = computedCodes(computation, new Map(byName), rows.length);
+	const columns = columnsOf(description.features).map(({ name }) => codes.get(name)!);
+	const count = columns.length;
+	return new Float64Array(rows.length * count).map((_, i) => columns[i % count]![Math.floor(i / count)]!);
+}
+
+/**
+ * Validates rows and returns the codes of the registered columns that the model reads, as a row-major
+ * [rows, columns] matrix.
  * @param rows cells in schema order, or keyed by column name; null or an empty string is a missing value
  * @param rowsBefore the number of earlier rows in the same file
  * @throws AlthingError `model.bad_input`, with the row and column counted from 1
  */
-export function codesOf(
+export function inputCodesOf(
 	rows: readonly PredictedRow[],
 	description: DatasetSchema,
 	rowsBefore = 0,
@@ -42,46 +64,79 @@ export function codesOf(
 			rows: 0,
 		});
 	}
-	const encoder = new FeatureEncoder(description.features);
-	const readers = encoder.columns.map(codeReader);
-	const codes = new Float64Array(rows.length * readers.length);
+	const { inputs: columns } = featureComputation(description);
+	const encoder = new FeatureEncoder({ scale: description.features.scale, columns: [...columns] });
+	const readers = columns.map(codeReader);
+	const count = columns.length;
+	const codes = new Float64Array(rows.length * count);
 	const inputs = new Float32Array(encoder.width);
+	const listed = rows.findIndex((row) => Array.isArray(row));
+	if (listed >= 0) requireClearOrder(columns, description, rowsBefore + listed);
 	for (const [index, given] of rows.entries()) {
 		const row = rowsBefore + index;
-		const cells = Array.isArray(given) ? given : cellsByName(given, row, encoder.columns);
-		const count = encoder.columns.length;
-		if (cells.length !== count) {
-			throw new AlthingError(
-				"model.bad_input",
-				`Row ${row + 1} has ${cells.length} values, but the model requires ${count}: the features of "${description.name}" in column order, without the label.`,
-				{ row: row + 1, column: Math.min(cells.length, count) + 1, expected: count, actual: cells.length },
-			);
-		}
+		const cells = Array.isArray(given) ? given : cellsByName(given, row, columns);
+		if (cells.length !== count) throw wrongLength(row, cells.length, columns, description);
 		for (const [column, cell] of cells.entries()) {
 			const code = readers[column]!(cell);
 			if (code === undefined || !encoder.write(column, code, inputs))
-				throw badCell(row, column, encoder.columns[column]!, code);
+				throw badCell(row, column, columns[column]!, code);
 			codes[index * count + column] = code;
 		}
 	}
 	return codes;
 }
 
-/** Converts a code back to a cell in the RPC's format. */
-export function cellOf(column: FeatureColumn, code: number): Cell {
-	if (Number.isNaN(code)) return null;
-	// The original text was invalid for its column, so return text that is invalid too.
-	if (!Number.isFinite(code)) return "(unreadable)";
-	switch (column.kind) {
-		case "number":
-			return code;
-		case "yes-no":
-			return code === 1;
-		case "category":
-			return column.values[code] ?? null;
-		case "date":
-			return new Date(code * 86_400_000).toISOString().slice(0, 10);
+/**
+ * Counts the rows outside the cohort that a model was trained on.
+ * @param rows that {@link inputCodesOf} accepts
+ * @returns undefined if the job has no `where`, or a row has no readable cell for one of its columns
+ */
+export function outsideCohort(rows: readonly PredictedRow[], description: DatasetSchema): number | undefined {
+	const test = cohortTest(description);
+	if (test === undefined) return undefined;
+	const names = featureComputation(description).inputs.map(({ name }) => name);
+	const codes = new Map<string, Float64Array>();
+	for (const column of test.inputs) {
+		const { name } = column;
+		const [read, place] = [codeReader(column), names.indexOf(name)];
+		const values = rows.map((row) => {
+			const cell = Array.isArray(row) ? row[place] : Object.hasOwn(row, name) ? row[name] : undefined;
+			return cell === undefined ? undefined : read(cell);
+		});
+		if (!values.every((value) => value !== undefined)) return undefined;
+		codes.set(name, Float64Array.from(values));
 	}
+	return countOutside(test, codes, rows.length);
+}
+
+/** Refuses a list of cells that could just as well hold the model's features, which are other columns. */
+function requireClearOrder(columns: readonly FeatureColumn[], schema: DatasetSchema, row: number): void {
+	const features = columnsOf(schema.features);
+	if (features.length !== columns.length || features.every(({ name }, at) => name === columns[at]!.name))
+		return;
+	throw new AlthingError(
+		"model.bad_input",
+		`Row ${row + 1} is a list, which could hold either the model's features or the registered columns. Send an object with the keys ${quotedNames(columns)}.`,
+		{ row: row + 1 },
+	);
+}
+
+function wrongLength(
+	row: number,
+	actual: number,
+	columns: readonly FeatureColumn[],
+	{ name, derivation }: DatasetSchema,
+): AlthingError {
+	const expected = columns.length;
+	const wanted =
+		derivation === undefined
+			? `the features of "${name}" in column order, without the label`
+			: quotedNames(columns);
+	return new AlthingError(
+		"model.bad_input",
+		`Row ${row + 1} has ${actual} values, but the model requires ${expected}: ${wanted}.`,
+		{ row: row + 1, column: Math.min(actual, expected) + 1, expected, actual },
+	);
 }
 
 function cellsByName(
@@ -93,20 +148,13 @@ function cellsByName(
 	if (missing.length === 0) return columns.map(({ name }) => given[name]!);
 	throw new AlthingError(
 		"model.bad_input",
-		`Row ${row + 1} lacks ${missing.map(({ name }) => `"${name}"`).join(", ")}. Use null for a missing value.`,
+		`Row ${row + 1} lacks ${quotedNames(missing)}. Use null for a missing value.`,
 		{ row: row + 1, column: columns.indexOf(missing[0]!) + 1 },
 	);
 }
 
-/** Returns a parser that reads a cell as in an untyped file, and yields undefined for an invalid one. */
-function codeReader(column: FeatureColumn): (cell: Cell) => number | undefined {
-	const read = codeOf(column);
-	return (cell) => {
-		if (cell === null) return Number.NaN;
-		if (column.kind === "yes-no" && typeof cell === "boolean") return Number(cell);
-		const code = read(String(cell));
-		return code === Number.POSITIVE_INFINITY ? undefined : code;
-	};
+function quotedNames(columns: readonly FeatureColumn[]): string {
+	return columns.map(({ name }) => `"${name}"`).join(", ");
 }
 
 const WANTED = {

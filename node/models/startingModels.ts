@@ -36,9 +36,9 @@ export class StartingModels {
 
 	/** @throws AlthingError as `readModelFile` */
 	async import({ path }: { path: string }): Promise<ImportedModel> {
-		const { model, parameters, choice } = trainableModel(
-			await (await import("./modelFile.ts")).readModelFile(path, this.#options.largestBytes),
-		);
+		const { readModelFile } = await import("./modelFile.ts");
+		const { data, ...trained } = await readModelFile(path, this.#options.largestBytes);
+		const { model, parameters, choice } = trainableModel(trained);
 		await this.#keep(choice.start, parameters);
 		return {
 			hash: choice.start,
@@ -46,6 +46,7 @@ export class StartingModels {
 			features: model.inputs,
 			task: model.task,
 			model: JSON.parse(JSON.stringify(choice)) as JsonObject,
+			...(data && { data: data as JsonObject }),
 		};
 	}
 

@@ -73,6 +73,8 @@ export const importedModel = z.object({
 	task: z.enum(["regression", "binary", "multiclass"]),
 	/** The `model` section for a job file that starts from this model. */
 	model: jsonObject,
+	/** The keys under `data` that select the model's cohort and compute its features, if the file states them. */
+	data: jsonObject.optional(),
 });
 
 export const modelFile = z.object({
@@ -97,6 +99,11 @@ export const predictions = z.object({
 	outputs: z.array(z.array(z.number())),
 	/** For classifiers, the predicted class of each row. */
 	classes: z.array(z.union([z.string(), z.number()])).optional(),
+	/**
+	 * The number of rows outside the cohort that the model was trained on. They are predicted too. Absent if the
+	 * job has no `data.where`, or a row has no readable cell for one of its columns.
+	 */
+	outsideCohort: count.optional(),
 });
 
 export type ModelFormat = z.infer<typeof modelFormat>;

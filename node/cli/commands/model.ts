@@ -61,11 +61,11 @@ export function registerModel(program: Command, bind: Bind): void {
 		async ({ client, out }, [file = ""]) => {
 			const answer = await (await client()).call("model.import", { path: resolve(file) });
 			const { stringify } = await import("yaml");
-			out.result(answer, ({ parameterCount, features, task, model: choice }) =>
+			out.result(answer, ({ parameterCount, features, task, model: choice, data }) =>
 				[
 					`${parameterCount} parameters, ${features} features, ${task}. To start a job from this model, add this to the job file:`,
 					"",
-					stringify({ model: choice }).trimEnd(),
+					stringify({ data, model: choice }).trimEnd(),
 				].join("\n"),
 			);
 		},

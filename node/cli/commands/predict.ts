@@ -22,15 +22,16 @@ export function registerPredict(model: Command, bind: Bind): void {
 		},
 	);
 
-	bind<FileOptions>(
+	bind<FileOptions & { derived?: boolean }>(
 		withFileOptions(
 			model
 				.command("inputs <job> <file>")
-				.description("print a file's records as JSON Lines, normalized for the job's exported model"),
+				.description("print a file's records as JSON Lines, normalized for the job's exported model")
+				.option("--derived", "print the model's features, with the job's derived columns computed"),
 		),
-		async ({ client, out }, [job = "", file = ""], options) => {
+		async ({ client, out }, [job = "", file = ""], { derived, ...options }) => {
 			const { printInputs } = await import("../models/predictions.ts");
-			await printInputs({ node: await client(), out, job, file, options });
+			await printInputs({ node: await client(), out, job, file, options }, derived);
 		},
 	);
 }

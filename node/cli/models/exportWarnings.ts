@@ -5,6 +5,7 @@
 import { basename } from "node:path";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { needsDerivation } from "../../../src/learning/formats/derivationJson.ts";
 import { offsetsOf } from "../../../src/learning/formats/describedRecords.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -20,11 +21,31 @@ export async function exportWarnings(
 	signedFiles: readonly WrittenFile[],
 ): Promise<string[]> {
 	const shown = await node.call("model.show", { job });
+	const schema = datasetSchemaShape.parse(shown.records);
 	return [
+		...derivationWarnings(schema, format, shown.job),
 		...(await localFormatWarnings(node, shown.job)),
-		...(format === "tfjs" ? float32Warnings(datasetSchemaShape.parse(shown.records)) : []),
+		...(format === "tfjs" ? float32Warnings(schema) : []),
 		...signedFiles.flatMap((file) => signatureWarnings(file, shown.signature?.statement ?? "")),
 	].map(printable);
+}
+
+const APPLIED_BY = {
+	safetensors: 'althing_node.derivation.read_derivation("records.json").network_inputs(frame)',
+	tfjs: 'althing_node.derivation.read_derivation("model.json").tfjs_inputs(frame)',
+	xgboost: "althing_node.xgboost.features(booster, frame)",
+} as const;
+
+function derivationWarnings(schema: DatasetSchema, format: ModelFormat, job: string): string[] {
+	const warnings: string[] = [];
+	const where = schema.derivation?.where;
+	if (where !== undefined)
+		warnings.push(`The model was trained on rows where ${where}. The export predicts for other rows too.`);
+	if (format !== "onnx" && needsDerivation(schema))
+		warnings.push(
+			`The ${format} format carries the job's derived columns, but cannot compute them. Export as onnx, or compute them first: in Python with ${APPLIED_BY[format]}, or with althing model inputs ${job.slice(0, 12)} FILE --derived`,
+		);
+	return warnings;
 }
 
 /** An export is identical at every organization, so it cannot reflect one organization's file formats. */

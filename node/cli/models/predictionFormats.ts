@@ -1,6 +1,7 @@
 /** Determines the cell formats of a prediction input file, which need not be registered. */
 import { resolve } from "node:path";
 import { hasCode } from "../../../crypto/error.ts";
+import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { ColumnFormat, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { overriding } from "../../../src/data/formats/statedFormats.ts";
@@ -23,13 +24,19 @@ export async function predictionFormats(
 ): Promise<StatedFormats> {
 	const given = await statedByFlags(flags);
 	const dataset = await datasetOf(node, job);
-	if (dataset === undefined || !isSameShape(datasetSchemaShape.parse(dataset.records), schema)) return given;
+	if (
+		dataset === undefined ||
+		!isSameShape(datasetSchemaShape.parse(dataset.records), registeredSchemaOf(schema))
+	)
+		return given;
 	const { formats: stated = {}, ...common } = dataset.stated ?? {};
 	const found = dataset.path === resolve(path) ? dataset.formats : undefined;
 	const columns: [string, ColumnFormat][] =
 		found?.map(({ column, ...format }) => [column, format]) ?? Object.entries(stated);
 	const label = schema.label.kind === "none" ? undefined : caseless(schema.label.column);
-	const formats = Object.fromEntries(columns.filter(([column]) => caseless(column) !== label));
+	// A derived feature may read the label's column. `withRows` drops the formats that such a model does not need.
+	const isRead = (column: string) => schema.derivation !== undefined || caseless(column) !== label;
+	const formats = Object.fromEntries(columns.filter(([column]) => isRead(column)));
 	return overriding({ ...common, formats }, given);
 }
 

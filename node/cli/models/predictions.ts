@@ -1,9 +1,11 @@
 /** Streams a model's predictions, or its normalized inputs, for a file of records. */
 
+import { cohortTest, featureComputation } from "../../../src/data/derivation/modelInputs.ts";
 import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { PredictedRow, Predictions } from "../../api/jobs/models.ts";
-import { cellOf, codesOf } from "../../models/rows.ts";
+import { cellOf, cellWriter } from "../../models/cells.ts";
+import { codesOf, inputCodesOf } from "../../models/rows.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { jsonText, type Output } from "../common/output.ts";
 import { figure, printable } from "../common/text.ts";
@@ -14,6 +16,8 @@ import { type CheckedRows, withRows } from "./rowsFile.ts";
 /** Limits on the size of one RPC call. */
 const CELLS_A_CALL = 30_000;
 const ROWS_A_CALL = 10_000;
+/** The length of the longest number in JSON. */
+const CELL_BYTES = 25;
 /** The width of a number with seven significant digits, such as `0.000001234567`. */
 const NUMBER_WIDTH = 14;
 
@@ -36,30 +40,37 @@ interface OpenedRows extends CheckedRows {
 export function printPredictions(request: Request, personal: boolean): Promise<void> {
 	const { node, out, job } = request;
 	return withModelRows(request, async (opened) => {
-		const perCall = Math.min(ROWS_A_CALL, Math.ceil(CELLS_A_CALL / columnsOf(opened.schema.features).length));
+		const perCall = Math.min(ROWS_A_CALL, Math.ceil(CELLS_A_CALL / rowSizeCells(opened.schema)));
 		// Pin the model, so that a job that is still training does not score one file with two models.
 		const model = opened.count > perCall ? opened.modelId : job;
 		async function* answers(): AsyncIterable<Predictions> {
 			for await (const rows of inCalls(opened, perCall))
 				yield await node.call("model.predict", { job: model, rows, personal });
 		}
-		await (out.json ? printJson(answers(), out) : printTable(answers(), opened.count, out));
+		await (out.json ? printJson(answers(), opened, out) : printTable(answers(), opened.count, out));
 	});
+}
+
+/** With a derivation, rows are keyed by name, and the names count too. */
+function rowSizeCells(schema: DatasetSchema): number {
+	const { inputs } = featureComputation(schema);
+	if (schema.derivation === undefined) return inputs.length;
+	const names = new Set([...inputs, ...(cohortTest(schema)?.inputs ?? [])].map(({ name }) => name));
+	return names.size + Buffer.byteLength(JSON.stringify([...names])) / CELL_BYTES;
 }
 
 /**
  * Prints one JSON object per record. As in a CSV file, every value is a string, and a missing value is empty.
+ * @param derived whether to print the model's features instead of the columns that they are computed from
  */
-export function printInputs(request: Request): Promise<void> {
+export function printInputs(request: Request, derived = false): Promise<void> {
 	return withModelRows(request, async ({ blocks, schema }) => {
-		const columns = columnsOf(schema.features);
+		const columns = derived ? columnsOf(schema.features) : featureComputation(schema).inputs;
+		const writers = columns.map((column) => textWriter(column, schema));
 		for await (const rows of blocks()) {
-			const codes = codesOf(rows, schema);
+			const codes = derived ? codesOf(rows, schema) : inputCodesOf(rows, schema);
 			const lines = rows.map((_, row) => {
-				const cells = columns.map((column, i) => [
-					column.name,
-					inputText(column, codes[row * columns.length + i]!),
-				]);
+				const cells = columns.map(({ name }, i) => [name, writers[i]!(codes[row * columns.length + i]!)]);
 				return `${jsonText(Object.fromEntries(cells))}\n`;
 			});
 			await request.out.write(lines.join(""));
@@ -67,9 +78,12 @@ export function printInputs(request: Request): Promise<void> {
 	});
 }
 
-function inputText(column: FeatureColumn, code: number): string {
-	if (column.kind !== "yes-no" || Number.isNaN(code)) return String(cellOf(column, code) ?? "");
-	return wordsOf(column)[code === 1 ? "yes" : "no"][0]!;
+function textWriter(column: FeatureColumn, { derivation }: DatasetSchema): (code: number) => string {
+	const write = derivation === undefined ? (code: number) => cellOf(column, code) : cellWriter(column);
+	return (code) => {
+		if (column.kind !== "yes-no" || Number.isNaN(code)) return String(write(code) ?? "");
+		return wordsOf(column)[code === 1 ? "yes" : "no"][0]!;
+	};
 }
 
 async function withModelRows(
@@ -80,9 +94,20 @@ async function withModelRows(
 	const schema = datasetSchemaShape.parse(shown.records);
 	const stated = await predictionFormats(node, { job: shown.job, schema }, file, flags);
 	const warn = (warning: string) => out.note(`warning: ${warning}`);
-	await withRows(file, schema, { sheet, stated, warn }, (rows) =>
-		use({ ...rows, modelId: shown.id, schema }),
-	);
+	await withRows(file, schema, { sheet, stated, warn }, (rows) => {
+		const warning = cohortWarning(schema, rows);
+		if (warning !== undefined) warn(printable(warning));
+		return use({ ...rows, modelId: shown.id, schema });
+	});
+}
+
+function cohortWarning(schema: DatasetSchema, { count, outsideCohort }: CheckedRows): string | undefined {
+	const test = cohortTest(schema);
+	if (test === undefined || outsideCohort === 0) return undefined;
+	const trained = `The model was trained on rows where ${test.condition.text}.`;
+	return outsideCohort === undefined
+		? `${trained} To count the rows outside this cohort, the file needs readable columns ${test.inputs.map(({ name }) => name).join(", ")}.`
+		: `${trained} Rows outside this cohort: ${outsideCohort} of ${count}. None is left out.`;
 }
 
 async function* inCalls({ blocks }: CheckedRows, perCall: number): AsyncIterable<PredictedRow[]> {
@@ -97,7 +122,11 @@ async function* inCalls({ blocks }: CheckedRows, perCall: number): AsyncIterable
 }
 
 /** Prints one JSON document. `classes` comes after `outputs`, so the classes are buffered as indices. */
-async function printJson(answers: AsyncIterable<Predictions>, out: Output): Promise<void> {
+async function printJson(
+	answers: AsyncIterable<Predictions>,
+	{ outsideCohort }: CheckedRows,
+	out: Output,
+): Promise<void> {
 	const classNumbers = new Map<string | number, number>();
 	const numberOf = (name: string | number) =>
 		classNumbers.get(name) ?? classNumbers.set(name, classNumbers.size).get(name)!;
@@ -114,7 +143,7 @@ async function printJson(answers: AsyncIterable<Predictions>, out: Output): Prom
 		await out.write(
 			`${i === 0 ? '\n\t],\n\t"classes": [' : ","}\n${itemLines(Array.from(block, (number) => names[number]))}`,
 		);
-	await out.write("\n\t]\n}\n");
+	await out.write(`\n\t]${outsideCohort === undefined ? "" : `,\n\t"outsideCohort": ${outsideCohort}`}\n}\n`);
 }
 
 function itemLines(items: readonly unknown[]): string {

@@ -8,13 +8,15 @@ import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { formatsByColumn } from "../../../src/data/formats/statedFormats.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
 import { decodedText, encodingOf } from "../../../src/data/textEncoding.ts";
 import type { PredictedRow } from "../../api/jobs/models.ts";
-import { type Cell, cellOf, codesOf } from "../../models/rows.ts";
+import { type Cell, cellWriter } from "../../models/cells.ts";
+import { inputCodesOf, outsideCohort } from "../../models/rows.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";
 import { type RowsOptions, tableOpener } from "../data/tableFile.ts";
+import { cohortSchema, formatsFor, inputSchema } from "./inputSchemas.ts";
 
 /** The name of the copy made of a file that has no header. */
 const WITH_HEADER = "rows";
@@ -29,6 +31,15 @@ type Pass = () => AsyncIterable<PredictedRow[]> | Iterable<PredictedRow[]>;
 export interface CheckedRows {
 	readonly count: number;
 	readonly blocks: Pass;
+	/** The number of rows outside the model's cohort, if it has one and the file has the columns to test it. */
+	readonly outsideCohort: number | undefined;
+}
+
+interface Reading extends RowsOptions {
+	/** Whether a table's rows are keyed by column name. */
+	readonly isNamed?: boolean;
+	/** Whether to refuse a file whose column order would have to be assumed. */
+	readonly needsHeader?: boolean;
 }
 
 /**
@@ -48,13 +59,13 @@ export function withRows<T>(
 		try {
 			const stream = await streamAt(path);
 			if (stream !== undefined) await writeFile(input, stream, { mode: 0o600 });
-			const blocks = await passOf(
-				stream === undefined ? path : input,
-				folder,
-				unlabelled(description),
-				options,
-			);
-			return await use({ count: await checkedCount(blocks, description, path), blocks });
+			const read = async (schema: DatasetSchema, reading: Reading) =>
+				checked(
+					await passOf(stream === undefined ? path : input, folder, schema, reading),
+					description,
+					path,
+				);
+			return await use(await rowsFor(description, options, read));
 		} catch (error) {
 			if (!(error instanceof AlthingError && error.message.includes(folder))) throw error;
 			const message = error.message.replaceAll(input, path).replaceAll(join(folder, WITH_HEADER), path);
@@ -73,18 +84,45 @@ async function streamAt(path: string): Promise<AsyncIterable<Buffer> | undefined
 	return found?.isFIFO() ? createReadStream(path) : undefined;
 }
 
-async function checkedCount(blocks: Pass, description: DatasetSchema, path: string): Promise<number> {
-	let count = 0;
-	for await (const rows of blocks()) {
+/** Reads the columns that a model needs, and those of its cohort if the file has them. */
+async function rowsFor(
+	model: DatasetSchema,
+	options: RowsOptions,
+	read: (schema: DatasetSchema, reading: Reading) => Promise<CheckedRows>,
+): Promise<CheckedRows> {
+	if (!isEffective(model)) return read(unlabelled(model), options);
+	const readNamed = (schema: DatasetSchema, more: Reading = {}) =>
+		read(schema, { ...options, stated: formatsFor(schema, options.stated), isNamed: true, ...more });
+	const withCohort = cohortSchema(model);
+	if (withCohort !== undefined)
 		try {
-			if (rows.length > 0) codesOf(rows, description, count);
+			const warnings: string[] = [];
+			const rows = await readNamed(withCohort, { needsHeader: true, warn: (text) => warnings.push(text) });
+			for (const warning of warnings) options.warn?.(warning);
+			return rows;
+		} catch (error) {
+			// If the fault is not in the cohort's columns, the next reading reports it.
+			if (!(error instanceof AlthingError)) throw error;
+		}
+	return readNamed(inputSchema(model));
+}
+
+async function checked(blocks: Pass, description: DatasetSchema, path: string): Promise<CheckedRows> {
+	let count = 0;
+	let outside: number | undefined = 0;
+	for await (const rows of blocks()) {
+		if (rows.length === 0) continue;
+		try {
+			inputCodesOf(rows, description, count);
 		} catch (cause) {
 			throw cause instanceof AlthingError ? invalid(path, cause.message.replace(/\.$/, "")) : cause;
 		}
 		count += rows.length;
+		const more = outsideCohort(rows, description);
+		outside = outside === undefined || more === undefined ? undefined : outside + more;
 	}
 	if (count === 0) throw invalid(path, "holds no rows");
-	return count;
+	return { count, blocks, outsideCohort: outside };
 }
 
 /** @param folder the directory for copies of the file */
@@ -92,7 +130,7 @@ async function passOf(
 	path: string,
 	folder: string,
 	description: DatasetSchema,
-	options: RowsOptions,
+	options: Reading,
 ): Promise<Pass> {
 	const start = await startOf(path);
 	const text = decodedText(start);
@@ -103,7 +141,8 @@ async function passOf(
 		try {
 			return await tablePass(path, folder, description, options);
 		} catch (error) {
-			if (!hasCode(error, "data.no_header") || options.sheet !== undefined) throw error;
+			if (!hasCode(error, "data.no_header") || options.sheet !== undefined || options.needsHeader)
+				throw error;
 		}
 	const names = columnsOf(description.features).map(({ name }) => `"${name.replaceAll('"', '""')}"`);
 	const cells = first.split(separatorIn(first)).length;
@@ -129,16 +168,19 @@ async function tablePass(
 	path: string,
 	folder: string,
 	description: DatasetSchema,
-	options: RowsOptions,
+	options: Reading,
 ): Promise<Pass> {
 	const openTable = await tableOpener(path, folder, description, options);
 	const columns = columnsOf(description.features);
+	const writers = columns.map(cellWriter);
+	const rowOf = (cells: Cell[]) =>
+		options.isNamed ? Object.fromEntries(columns.map(({ name }, i) => [name, cells[i]!])) : cells;
 	return async function* () {
 		const source = await openTable();
 		try {
 			for await (const chunk of source.chunks())
 				yield Array.from({ length: chunk.rows }, (_, row) =>
-					columns.map((column, i) => cellOf(column, chunk.columns[i]![row]!)),
+					rowOf(writers.map((write, i) => write(chunk.columns[i]![row]!))),
 				);
 		} finally {
 			await source.close();
@@ -216,9 +258,10 @@ function asStated(rows: PredictedRow[], { features }: DatasetSchema, stated: Sta
 		const format = formats[place]!;
 		const ofText = codeOf(column, format);
 		const ofNumber = codeOf(column, { ...format, decimal: "point" });
+		const write = cellWriter(column);
 		return (cell: Cell): Cell => {
 			if (cell === null || typeof cell === "boolean") return cell;
-			return cellOf(column, typeof cell === "number" ? ofNumber(String(cell)) : ofText(cell));
+			return write(typeof cell === "number" ? ofNumber(String(cell)) : ofText(cell));
 		};
 	});
 	const byName = new Map(columns.map(({ name }, place) => [name, readers[place]!]));

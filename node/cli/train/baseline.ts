@@ -3,7 +3,8 @@
  * model itself.
  */
 import { randomInt } from "node:crypto";
-import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
+import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
+import { type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { Interval } from "../../../src/jobs/results/digits.ts";
 import { Z_95 } from "../../../src/learning/measures/shares.ts";
@@ -59,12 +60,16 @@ export function againstMajority(
 export async function constantWarning(
 	client: RpcClient,
 	job: string,
-	{ features }: DatasetSchema,
+	schema: DatasetSchema,
 ): Promise<string | undefined> {
-	const columns = columnsOf(features);
+	const { inputs: columns } = featureComputation(schema);
 	const probes = Math.min(MAX_PROBES, Math.floor(MAX_PROBE_CELLS / columns.length));
 	if (probes < MIN_PROBES) return undefined;
-	const rows = Array.from({ length: probes }, () => columns.map(randomCell));
+	const rows = Array.from({ length: probes }, () =>
+		schema.derivation === undefined
+			? columns.map(randomCell)
+			: Object.fromEntries(columns.map((column) => [column.name, randomCell(column)])),
+	);
 	const { classes = [] } = await client.call("model.predict", { job, rows });
 	if (new Set(classes).size !== 1) return undefined;
 	return `The model is no better than predicting the majority class: it predicts "${classes[0]}" for each of ${probes} random inputs.`;

@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { graphColumns } from "../../../src/learning/formats/onnxRecords.ts";
 import type { ModelDetail } from "../../api/jobs/models.ts";
 
 /** The model's folder within a run's artifacts. */
@@ -64,7 +65,8 @@ export async function packageFiles(
  * Inputs have type `any`, because MLflow would reject an integer column for `double`. The loader checks the
  * cells.
  */
-function signatureOf({ features, label }: DatasetSchema): { inputs: string | null; outputs: string } {
+function signatureOf(schema: DatasetSchema): { inputs: string | null; outputs: string } {
+	const [features, label] = [graphColumns(schema), schema.label];
 	const column = (type: string, name: string) => ({ type, name, required: true });
 	const outputs =
 		label.kind === "class"

@@ -67,7 +67,7 @@ export class ChunkDeriver {
 type CodeColumns = Pick<ColumnChunk, "rows" | "columns" | "labels">;
 
 /** Keeps a value finite in float32, so that no row can make a model fail. Null stays null. */
-function saturated(value: number): number {
+export function saturated(value: number): number {
 	return Math.max(-MAX_DERIVED_MAGNITUDE, Math.min(MAX_DERIVED_MAGNITUDE, value));
 }
 

@@ -55,7 +55,11 @@ export function effectiveSchema(from: RegisteredSchema, keys: DerivationKeys, us
 }
 
 /** Returns keys from which {@link effectiveSchema} rebuilds this schema, for any use. None for a registered schema. */
-export function derivationKeysOf({ derivation, label, features }: DatasetSchema): DerivationKeys {
+export function derivationKeysOf({
+	derivation,
+	label,
+	features,
+}: Pick<DatasetSchema, "derivation" | "label" | "features">): DerivationKeys {
 	if (derivation === undefined) return {};
 	const { where, columns } = derivation;
 	return {

@@ -10,7 +10,7 @@ import type { Expression, Operator, Step } from "./expression.ts";
 const BLOCK_ROWS = 512;
 
 /** `%` loops over the bits of the quotient, so larger quotients give null. */
-const QUOTIENT_LIMIT = 2 ** 53;
+export const QUOTIENT_LIMIT = 2 ** 53;
 
 /**
  * Computes an expression for each row. No value can make it fail: an undefined or infinite result is null.

@@ -3,12 +3,13 @@
  * predict in the label's own classes and units.
  */
 import { z } from "zod";
-import { columnsOf, featuresSchema } from "../../data/features/featureColumns.ts";
+import { columnsOf, type Features, featuresSchema } from "../../data/features/featureColumns.ts";
 import { type DatasetSchema, labelSchema } from "../../data/schema.ts";
 import type { Model } from "../model.ts";
+import { DERIVATION_KEY, derivationJson } from "./derivationJson.ts";
 
 /** The part of a dataset schema that a model depends on. */
-export type DescribedRecords = Pick<DatasetSchema, "features" | "label">;
+export type DescribedRecords = Pick<DatasetSchema, "features" | "label" | "derivation">;
 
 /** The form in which exported files store it. */
 export const describedRecordsSchema = z.strictObject({ features: featuresSchema, label: labelSchema });
@@ -26,14 +27,21 @@ export function outputNames(
 /** The metadata key under which a model file describes its records. */
 export const RECORDS_KEY = "althing.records";
 
-/** Returns a file's metadata on its records and outputs, as JSON strings by key. */
+/**
+ * Returns a file's metadata on its records and outputs, as JSON strings by key.
+ * @param taken the columns that the file takes from a record, or undefined if it takes derived ones
+ */
 export function recordMetadata(
 	model: Pick<Model, "task">,
-	{ features, label }: DescribedRecords,
+	records: DescribedRecords,
+	taken: Features | undefined,
 ): Record<string, string> {
+	const { label } = records;
+	const derivation = derivationJson(records);
 	return {
-		[RECORDS_KEY]: JSON.stringify({ features, label }),
+		...(taken && { [RECORDS_KEY]: JSON.stringify({ features: taken, label }) }),
 		"althing.outputs": JSON.stringify(outputNames(model, { label })),
+		...(derivation && { [DERIVATION_KEY]: JSON.stringify(derivation) }),
 	};
 }
 

@@ -8,6 +8,7 @@
  */
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder, rangeOf } from "../../data/features/featureEncoder.ts";
+import { derivationJson, needsDerivation } from "./derivationJson.ts";
 import { type DescribedRecords, unitOf } from "./describedRecords.ts";
 import type { KerasLayer } from "./kerasLayers.ts";
 
@@ -38,8 +39,9 @@ interface Ramp {
 }
 
 /** Returns the record metadata that `model.getUserDefinedMetadata()` exposes. */
-export function recordCodes({ features }: DescribedRecords, outputs: readonly string[]): object {
-	return { columns: columnsOf(features), missing: MISSING, outputs };
+export function recordCodes(records: DescribedRecords, outputs: readonly string[]): object {
+	const columns = needsDerivation(records) ? undefined : columnsOf(records.features);
+	return { columns, missing: MISSING, outputs, derivation: derivationJson(records) };
 }
 
 /** Layers from [batch, columns] to [batch, ...inputShape]. */

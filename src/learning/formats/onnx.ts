@@ -17,6 +17,7 @@ import {
 	type OnnxNode,
 } from "../engine/onnxProtobuf.ts";
 import { type Model, outputUnits, parameterCount, parameterLayout, parseModel } from "../model.ts";
+import { DERIVATION_KEY } from "./derivationJson.ts";
 import {
 	type DescribedRecords,
 	describedRecordsSchema,
@@ -27,7 +28,14 @@ import {
 } from "./describedRecords.ts";
 import { importOnnxChain } from "./onnxChain.ts";
 import { ModelWriter } from "./onnxGraph.ts";
-import { NAME_PREFIX, operatorSetFor, recordInputs, recordOutput, writeFeatures } from "./onnxRecords.ts";
+import {
+	graphColumns,
+	NAME_PREFIX,
+	operatorSetFor,
+	recordInputs,
+	recordOutput,
+	writeFeatures,
+} from "./onnxRecords.ts";
 import { weightFromOnnx } from "./onnxWeights.ts";
 import { requireLayers, requireTrainedModel, type TrainedModel } from "./trainedModel.ts";
 
@@ -66,7 +74,7 @@ function graphOf({ model, parameters }: TrainedModel, records: DescribedRecords 
 		initializers: writer.initializers,
 		inputs,
 		outputs: [{ name: output, shape: ["batch", outputUnits(model)] }],
-		metadata: { ...metadata, ...recordMetadata(model, records) },
+		metadata: { ...metadata, ...recordMetadata(model, records, graphColumns(records)) },
 		operatorSet: writer.operatorSet,
 	};
 }
@@ -105,6 +113,15 @@ export function importOnnx(bytes: Uint8Array): TrainedModel {
 					records === undefined ? undefined : recordsOf(records),
 				),
 	);
+}
+
+/**
+ * Returns the unchecked derivation in a file's metadata, if it has one.
+ * @throws AlthingError `learning.invalid_onnx`
+ */
+export function derivationInOnnx(bytes: Uint8Array): unknown {
+	const text = decodeOnnxModel(bytes).metadata?.[DERIVATION_KEY];
+	return text === undefined ? undefined : jsonOf(text);
 }
 
 function jsonOf(text: string): unknown {

@@ -1,7 +1,13 @@
 /** ONNX nodes that convert a column's input to codes, following the rules of data/features/cellCodes.ts. */
-import { codeOf, MISSING_WORDS, missingCodesOf, missingCodeValues } from "../../data/features/cellCodes.ts";
+import {
+	codeOf,
+	MISSING_WORDS,
+	missingCodesOf,
+	missingCodeValues,
+	type ReadColumn,
+} from "../../data/features/cellCodes.ts";
 import { type FeatureColumn, isLenient, wordsOf } from "../../data/features/featureColumns.ts";
-import { FLOAT, INT64 } from "../engine/onnxProtobuf.ts";
+import { DOUBLE, FLOAT, INT64 } from "../engine/onnxProtobuf.ts";
 import { BLANKS, type CellRule, cellRules } from "./cellPatterns.ts";
 import { writeDays } from "./onnxDates.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
@@ -37,6 +43,30 @@ export function writeCells(writer: OnnxWriter, column: FeatureColumn, input: str
 			return matched(writer, column, input, column.values, other, (code) => (code >= 0 ? code : other));
 		}
 	}
+}
+
+/**
+ * Writes the codes that expressions read. Numbers keep their precision, and a category is -1 if it is unlisted and
+ * NaN if it is missing. The input has the column's name, and is float64 for a number.
+ * @returns float64 [batch, 1]
+ */
+export function writeExactCells(writer: OnnxWriter, column: ReadColumn): string {
+	const { name } = column;
+	if (column.kind !== "number") {
+		const codes =
+			column.kind === "category"
+				? matched(writer, column, name, [...column.values, ...MISSING_WORDS], column.otherCode ?? -1)
+				: writeCells(writer, column, name);
+		return writer.emit("Cast", [codes], { to: DOUBLE });
+	}
+	const replaced = (condition: string, code: number, values: string) =>
+		writer.emit("Where", [condition, writer.doubles([code]), values]);
+	// The node reads no number beyond the range of float32.
+	const isUnreadable = writer.emit("IsInf", [writer.emit("Cast", [name], { to: FLOAT })]);
+	return [...missingCodeValues(column)].reduce(
+		(rest, code) => replaced(writer.emit("Equal", [rest, writer.doubles([code])]), Number.NaN, rest),
+		replaced(isUnreadable, isLenient(column) ? Number.NaN : Number.POSITIVE_INFINITY, name),
+	);
 }
 
 function missingWhere(writer: OnnxWriter, condition: string, values: string): string {

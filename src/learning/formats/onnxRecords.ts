@@ -4,7 +4,10 @@
  * If the schema names its columns, each column is a [batch, 1] input of that name. Numbers are floats with
  * NaN for a missing value, and all other columns are strings. Otherwise the graph has one numeric input,
  * `features`. A record that training would reject yields NaN.
+ *
+ * A model with derived features takes the registered columns that they read, with numbers in float64.
  */
+import { featureComputation } from "../../data/derivation/modelInputs.ts";
 import { columnsOf, type Features } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
 import {
@@ -16,29 +19,42 @@ import {
 	TEXT_OPERATOR_SET,
 } from "../engine/onnxProtobuf.ts";
 import type { Model } from "../model.ts";
+import { needsDerivation } from "./derivationJson.ts";
 import { type DescribedRecords, outputNames } from "./describedRecords.ts";
 import { writeCells } from "./onnxCells.ts";
+import { type FeatureCodes, writeDerivation } from "./onnxDerivation.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
 /** Prefixes internal names, so that they cannot collide with user-defined column names. */
 export const NAME_PREFIX = "althing.";
 
+/** Returns the columns that the graph takes. */
+export function graphColumns(records: DescribedRecords): Features {
+	if (!needsDerivation(records)) return records.features;
+	const columns = featureComputation(records).inputs.map(({ otherCode: _, ...column }) => column);
+	return { scale: records.features.scale, columns };
+}
+
 /** Returns the required operator set. String inputs need operators that older runtimes lack. */
-export function operatorSetFor({ features }: DescribedRecords): number {
-	return columnsOf(features).some(({ kind }) => kind !== "number") ? TEXT_OPERATOR_SET : OPERATOR_SET;
+export function operatorSetFor(records: DescribedRecords): number {
+	return columnsOf(graphColumns(records)).some(({ kind }) => kind !== "number")
+		? TEXT_OPERATOR_SET
+		: OPERATOR_SET;
 }
 
 /**
  * Returns the graph's inputs.
  * @param offsets from `offsetsOf`; a column with an offset is float64
  */
-export function recordInputs({ features }: DescribedRecords, offsets: readonly number[] = []): OnnxValue[] {
+export function recordInputs(records: DescribedRecords, offsets: readonly number[] = []): OnnxValue[] {
+	const features = graphColumns(records);
+	const isDerived = needsDerivation(records);
 	if ("count" in features)
 		return [
 			{ name: "features", shape: ["batch", features.count], type: offsets.some(Boolean) ? DOUBLE : FLOAT },
 		];
 	return columnsOf(features).map(({ name, kind }, index) => {
-		const numberType = offsets[index] ? DOUBLE : FLOAT;
+		const numberType = isDerived || offsets[index] ? DOUBLE : FLOAT;
 		return { name, shape: ["batch", 1], type: kind === "number" ? numberType : TEXT };
 	});
 }
@@ -53,12 +69,23 @@ export function recordOutput(model: Pick<Model, "task">, records: DescribedRecor
 /**
  * Writes the nodes from the graph's inputs to unscaled codes. A missing or unlisted category gets the index
  * after the last listed one.
- * @returns the name of the resulting [batch, columns] value
+ * @returns the name of the resulting [batch, columns] value, and {@link FeatureCodes.nanIfUnfit}
  */
-export function writeCodes(writer: OnnxWriter, { features }: DescribedRecords): string {
-	if ("count" in features) return "features";
-	const codes = columnsOf(features).map((column) => writeCells(writer, column, column.name));
-	return concatenated(writer, codes);
+export function writeCodes(
+	writer: OnnxWriter,
+	records: DescribedRecords,
+): { readonly codes: string; readonly nanIfUnfit?: string } {
+	if ("count" in records.features) return { codes: "features" };
+	const { write, ...unfit } = featureCodes(writer, records);
+	const codes = columnsOf(records.features).map((column) => write(column));
+	return { codes: concatenated(writer, codes), ...unfit };
+}
+
+function featureCodes(writer: OnnxWriter, records: DescribedRecords): FeatureCodes {
+	if (needsDerivation(records)) return writeDerivation(writer, featureComputation(records));
+	return {
+		write: (column, offset = 0) => writeCells(writer, column, shifted(writer, column.name, [offset]), offset),
+	};
 }
 
 /**
@@ -68,8 +95,19 @@ export function writeCodes(writer: OnnxWriter, { features }: DescribedRecords): 
  */
 export function writeFeatures(
 	writer: OnnxWriter,
-	{ features }: DescribedRecords,
+	records: DescribedRecords,
 	offsets: readonly number[],
+): string {
+	const { write, nanIfUnfit } = featureCodes(writer, records);
+	const encoded = writeEncoding(writer, records.features, offsets, write);
+	return nanIfUnfit === undefined ? encoded : writer.emit("Add", [encoded, nanIfUnfit]);
+}
+
+function writeEncoding(
+	writer: OnnxWriter,
+	features: Features,
+	offsets: readonly number[],
+	write: FeatureCodes["write"],
 ): string {
 	const encoder = new FeatureEncoder(features);
 	const { columns, layout } = encoder;
@@ -79,9 +117,7 @@ export function writeFeatures(
 	const codes =
 		"count" in features
 			? shifted(writer, "features", offsets)
-			: parts.map(({ column, offset }) =>
-					writeCells(writer, column, shifted(writer, column.name, [offset]), offset),
-				);
+			: parts.map(({ column, offset }) => write(column, offset));
 	const blocks: string[] = [];
 	/** The position of each model input in the concatenated blocks. */
 	const order: number[] = [];
@@ -105,7 +141,7 @@ export function writeFeatures(
 		if (column.kind !== "category") continue;
 		const { first } = layout[place]!;
 		const indices = writer.floats([...column.values.keys(), column.values.length]);
-		const isThis = writer.emit("Equal", [writeCells(writer, column, column.name), indices]);
+		const isThis = writer.emit("Equal", [write(column), indices]);
 		blocks.push(writer.emit("Cast", [isThis], { to: FLOAT }));
 		for (let i = 0; i <= column.values.length; i++) order[first + i] = width + i;
 		width += column.values.length + 1;

@@ -5,6 +5,7 @@
 import { wordsOf } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder, rangeOf } from "../../data/features/featureEncoder.ts";
 import type { Model } from "../model.ts";
+import { derivationJson, needsDerivation } from "./derivationJson.ts";
 import { type DescribedRecords, outputNames, unitOf } from "./describedRecords.ts";
 import { OUTPUT_FUNCTION } from "./trainedModel.ts";
 
@@ -24,7 +25,10 @@ export type InputRule = { readonly name: string; readonly column: string } & (
 
 export interface RecordsJson {
 	/** In the order of the model's inputs. */
-	readonly inputs: readonly InputRule[];
+	readonly inputs?: readonly InputRule[];
+	/** Replaces `inputs` if the rules apply to the results of `derivation`. */
+	readonly derivedInputs?: readonly InputRule[];
+	readonly derivation?: object;
 	/** In the order of the model's outputs, after `outputFunction`. */
 	readonly outputs: readonly string[];
 	readonly outputFunction: (typeof OUTPUT_FUNCTION)[Model["task"]];
@@ -52,8 +56,10 @@ export function recordsJson(model: Model, records: DescribedRecords): RecordsJso
 		];
 	});
 	const unit = unitOf(records);
+	const derivation = derivationJson(records);
 	return {
-		inputs,
+		...(needsDerivation(records) ? { derivedInputs: inputs } : { inputs }),
+		...(derivation && { derivation }),
 		outputs: outputNames(model, records),
 		outputFunction: OUTPUT_FUNCTION[model.task],
 		...(unit === undefined ? {} : { unit }),

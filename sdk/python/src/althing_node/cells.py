@@ -25,11 +25,11 @@ _IN_ANOTHER_FORMAT = {"number": re.compile(r"[+\u2212-]?[\d.,][\d.,\s'\u2019]*(?
 Reader = Callable[[str], "float | None"]
 
 
-def cell_reader(column: dict[str, Any]) -> Reader:
+def cell_reader(column: dict[str, Any], unlisted: float = math.nan) -> Reader:
     """Builds the reader of a schema's column.
 
-    It returns a number, days since 1970-01-01, 1 or 0 for yes or no, or a category's index; NaN for a missing value or an
-    unlisted category; and None for a cell that it cannot read.
+    It returns a number, days since 1970-01-01, 1 or 0 for yes or no, or a category's index; NaN for a missing value;
+    `unlisted` for an unlisted category; and None for a cell that it cannot read.
     """
     kind, read_value = column["kind"], _value_reader(column)
     is_code = _missing_code_test(column, read_value)
@@ -41,8 +41,13 @@ def cell_reader(column: dict[str, Any]) -> Reader:
             return math.nan
         if value is not None:
             return value
-        if kind == "category" or text.lower() in MISSING_WORDS:
+        # A label's `otherwise` class takes every text that is not empty.
+        if text and "otherCode" in column:
+            return column["otherCode"]
+        if text.lower() in MISSING_WORDS:
             return math.nan
+        if kind == "category":
+            return unlisted
         may_have_value = kind in _IN_ANOTHER_FORMAT and _IN_ANOTHER_FORMAT[kind].fullmatch(text)
         return math.nan if column.get("unreadable") == "missing" and not may_have_value else None
 
@@ -73,7 +78,7 @@ def _missing_code_test(column: dict[str, Any], read_value: Reader) -> Callable[[
 
 
 def _value_reader(column: dict[str, Any]) -> Reader:
-    return {"number": _number, "date": _day}.get(column["kind"]) or _lookup(_listed(column))
+    return {"number": _number, "date": day_number}.get(column["kind"]) or _lookup(_listed(column))
 
 
 def _listed(column: dict[str, Any]) -> list[tuple[str, int]]:
@@ -87,7 +92,8 @@ def _number(text: str) -> float | None:
     return float(text) if _NUMBER.fullmatch(text) and abs(float(text)) <= MAX_FLOAT32 else None
 
 
-def _day(text: str) -> float | None:
+def day_number(text: str) -> float | None:
+    """Returns the days from 1970-01-01 to an ISO date, or None for any other text."""
     parts = _ISO_DATE.fullmatch(text)
     try:
         return None if parts is None else (datetime.date(*map(int, parts.groups())) - datetime.date(1970, 1, 1)).days

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any
 
-from .cells import cell_reader, words_of
 from .extras import require
 
 require("xgboost", "xgboost", "pandas")
@@ -13,6 +12,9 @@ require("xgboost", "xgboost", "pandas")
 import numpy
 import pandas
 import xgboost
+
+from .columns import read_columns
+from .derivation import Derivation
 
 if TYPE_CHECKING:
     from .connection import Node
@@ -31,20 +33,24 @@ def fetch_booster(node: Node, job: str) -> xgboost.Booster:
 def features(booster: xgboost.Booster, records: pandas.DataFrame) -> pandas.DataFrame:
     """Converts raw records, with or without the label, to the columns and types that the model expects.
 
+    It computes the job's derived columns, and warns if rows are outside its cohort.
+
     Raises:
         ValueError: the model did not come from a node, a column is missing, or a cell is unreadable or would have
             been rejected in training.
     """
-    metadata = booster.attr("althing.records")
-    if metadata is None:
+    derivation, metadata = booster.attr("althing.derivation"), booster.attr("althing.records")
+    if derivation is not None:
+        derived = Derivation(json.loads(derivation))
+        columns, codes = derived.features, derived.codes(records)
+    elif metadata is not None:
+        described = json.loads(metadata)
+        columns = described["features"].get("columns") or _counted(described, records)
+        codes = read_columns(columns, records)
+    else:
         raise ValueError("This model has no schema. Export one with `althing model export --format xgboost`.")
-    described = json.loads(metadata)
-    columns = described["features"].get("columns") or _counted(described, records)
-    lacking = [column["name"] for column in columns if column["name"] not in records]
-    if lacking:
-        raise ValueError(f"The records lack the columns {lacking}.")
     names = booster.feature_names or [column["name"] for column in columns]
-    return pandas.DataFrame({name: _coded(column, records[column["name"]]) for name, column in zip(names, columns)})
+    return pandas.DataFrame({name: _typed(column, codes[column["name"]]) for name, column in zip(names, columns)}, records.index)
 
 
 def _counted(described: dict[str, Any], records: pandas.DataFrame) -> list[dict[str, Any]]:
@@ -55,27 +61,7 @@ def _counted(described: dict[str, Any], records: pandas.DataFrame) -> list[dict[
     return [{"name": name, "kind": "number"} for name in names]
 
 
-def _coded(column: dict[str, Any], cells: pandas.Series) -> pandas.Series:
-    kind, read = column["kind"], cell_reader(column)
-    indices, distinct = pandas.factorize(_texts(column, cells))
-    readings = [read(text) for text in distinct]
-    codes = numpy.array([numpy.inf if code is None else code for code in readings], float)[indices]
-    if kind == "category":
-        return pandas.Series(pandas.Categorical.from_codes(numpy.nan_to_num(codes, nan=-1).astype(int), column["values"]), cells.index)
-    fits = numpy.isfinite(codes) | (numpy.isnan(codes) & ("missing" in column))
-    if not fits.all():
-        raise ValueError(
-            f'Row {fits.argmin() + 1} has no {kind} value in column "{column["name"]}": correct or remove it. '
-            "For a decimal comma or another date format, convert the file with `althing model inputs JOB FILE`."
-        )
-    return pandas.Series(codes.astype(numpy.float32), cells.index)
-
-
-def _texts(column: dict[str, Any], cells: pandas.Series) -> pandas.Series:
-    # pandas reads whole numbers with a gap among them as floats: 1.0 is the file's 1.
-    typed = cells if column["kind"] == "number" else cells.convert_dtypes()
-    texts = typed.astype("string").fillna("")
-    if column["kind"] != "yes-no" or not pandas.api.types.is_bool_dtype(typed):
-        return texts
-    words = words_of(column)
-    return texts.replace({"False": words["no"][0], "True": words["yes"][0]})
+def _typed(column: dict[str, Any], codes: numpy.ndarray) -> pandas.Categorical | numpy.ndarray:
+    if column["kind"] == "category":
+        return pandas.Categorical.from_codes(numpy.nan_to_num(codes, nan=-1).astype(int), column["values"])
+    return codes.astype(numpy.float32)

@@ -11,6 +11,7 @@ import {
 } from "../../../learning/engine/onnxProtobuf.ts";
 import { type DescribedRecords, recordMetadata } from "../../../learning/formats/describedRecords.ts";
 import {
+	graphColumns,
 	NAME_PREFIX,
 	operatorSetFor,
 	recordInputs,
@@ -30,7 +31,7 @@ const LINK = { regression: "Identity", binary: "Sigmoid", multiclass: "Softmax" 
 export function exportTreesOnnx(model: TreeModel, records: DescribedRecords): Uint8Array {
 	const ensemble = ensembleOf(model);
 	const writer = new OnnxWriter(operatorSetFor(records), NAME_PREFIX);
-	const codes = writeCodes(writer, records);
+	const { codes, nanIfUnfit } = writeCodes(writer, records);
 	const { features, featureOf } = writeMemberships(writer, codes, model, ensemble);
 	const scores = writer.emit(
 		"TreeEnsembleRegressor",
@@ -46,7 +47,7 @@ export function exportTreesOnnx(model: TreeModel, records: DescribedRecords): Ui
 	const output = recordOutput(model, records);
 	writer.emit(
 		"Add",
-		[writer.emit(LINK[model.task], [scores]), nanIfUnfit(writer, codes, records)],
+		[writer.emit(LINK[model.task], [scores]), nanIfUnfit ?? writeUnfit(writer, codes, records)],
 		{},
 		output,
 	);
@@ -56,7 +57,7 @@ export function exportTreesOnnx(model: TreeModel, records: DescribedRecords): Ui
 		initializers: writer.initializers,
 		inputs: recordInputs(records),
 		outputs: [{ name: output, shape: ["batch", model.intercept.length] }],
-		metadata: recordMetadata(model, records),
+		metadata: recordMetadata(model, records, graphColumns(records)),
 		operatorSet: writer.operatorSet,
 	});
 }
@@ -133,7 +134,7 @@ function leafAttributes(ensemble: readonly ListedNode[][]): OnnxAttributes {
 }
 
 /** Returns a [batch, 1] tensor that is NaN for a record that training would reject, and zero otherwise. */
-function nanIfUnfit(writer: OnnxWriter, codes: string, { features }: DescribedRecords): string {
+function writeUnfit(writer: OnnxWriter, codes: string, { features }: DescribedRecords): string {
 	const ifMissing = Float32Array.from(columnsOf(features), (column) =>
 		column.kind === "category" || column.missing !== undefined ? 0 : Number.NaN,
 	);

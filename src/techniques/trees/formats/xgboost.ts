@@ -3,6 +3,7 @@
  * model accepts feature codes (data/features/featureEncoder.ts) or a data frame with categorical columns.
  */
 import { columnsOf, type FeatureColumn } from "../../../data/features/featureColumns.ts";
+import { needsDerivation } from "../../../learning/formats/derivationJson.ts";
 import { type DescribedRecords, recordMetadata } from "../../../learning/formats/describedRecords.ts";
 import { gainOf } from "../explanation/leafWeights.ts";
 import type { TreeModel } from "../model/treeModel.ts";
@@ -33,7 +34,7 @@ export function exportXgboost(model: TreeModel, records: DescribedRecords): stri
 	});
 	const learner = {
 		attributes: {
-			...recordMetadata(model, records),
+			...recordMetadata(model, records, needsDerivation(records) ? undefined : records.features),
 			scikit_learn: JSON.stringify({ _estimator_type: task === "regression" ? "regressor" : "classifier" }),
 		},
 		feature_names: isNamed ? featureNames(columns) : [],

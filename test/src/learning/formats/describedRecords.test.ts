@@ -237,7 +237,7 @@ describe.each(["unit", "symmetric", "none"] as const)("with scale %s", (scale) =
 			const rules = recordsJson(model, description);
 			const encoder = new FeatureEncoder(description.features);
 			const byHand = cells.flatMap((record) =>
-				rules.inputs.map((rule) => {
+				rules.inputs!.map((rule) => {
 					const place = encoder.columns.findIndex(({ name }) => name === rule.column);
 					const code = codeOf(encoder.columns[place]!)(record[place]!);
 					const text = record[place]!.normalize("NFC");

@@ -22,6 +22,7 @@ def load_model(node: Node, job: str, *, personal: bool = False) -> nn.Module:
 
     The module accepts `[records, inputs]`, encoded from a file's columns as described by the `records.json` of
     `althing model export --format safetensors`. It returns logits, or the scaled label of a regression.
+    If the job derives columns, `althing_node.derivation.fetch_derivation(node, job).network_inputs(frame)` encodes them.
 
     Raises:
         AlthingError: `model.not_found`, `model.no_personal`.

@@ -1,0 +1,52 @@
+/** ONNX nodes that compute a model's features from the registered columns (data/derivation/modelInputs.ts). */
+import { MAX_DERIVED_MAGNITUDE } from "../../data/derivation/keys.ts";
+import type { Computation } from "../../data/derivation/modelInputs.ts";
+import type { ReadColumn } from "../../data/features/cellCodes.ts";
+import type { FeatureColumn } from "../../data/features/featureColumns.ts";
+import { FLOAT } from "../engine/onnxProtobuf.ts";
+import { writeExactCells } from "./onnxCells.ts";
+import { ExpressionWriter } from "./onnxExpressions.ts";
+import type { OnnxWriter } from "./onnxWriter.ts";
+
+export interface FeatureCodes {
+	/** Writes a feature's codes minus `offset`, in the form that `writeCells` gives. */
+	readonly write: (column: FeatureColumn, offset?: number) => string;
+	/** float32 [batch, 1]: NaN for a record that training would reject, and 0 otherwise. Set if features can hide that. */
+	readonly nanIfUnfit?: string;
+}
+
+/** Writes the derived columns. The graph's inputs are those of the computation, with numbers in float64. */
+export function writeDerivation(writer: OnnxWriter, { inputs, derived }: Computation): FeatureCodes {
+	const codes = new Map(inputs.map((column) => [column.name, writeExactCells(writer, column)]));
+	const expressions = new ExpressionWriter(writer, inputs[0]!.name);
+	for (const [name, { steps }] of derived) codes.set(name, expressions.write(steps, codes));
+	const derivedNames = new Set(derived.map(([name]) => name));
+	const float32 = (value: string) => writer.emit("Cast", [value], { to: FLOAT });
+	const write = (column: FeatureColumn, offset = 0): string => {
+		const code = codes.get(column.name)!;
+		if (column.kind === "category") {
+			const isListed = writer.emit("Greater", [code, expressions.constant(-1)]);
+			return float32(writer.emit("Where", [isListed, code, expressions.constant(column.values.length)]));
+		}
+		const shifted = offset === 0 ? code : writer.emit("Sub", [code, expressions.constant(offset)]);
+		return float32(derivedNames.has(column.name) ? saturated(writer, shifted) : shifted);
+	};
+	const zeros = inputs.map((column) => zeroIfFit(writer, column, float32(codes.get(column.name)!)));
+	return { write, nanIfUnfit: writer.emit("Sum", zeros) };
+}
+
+/** Uses comparisons, because runtimes differ in how they clamp NaN. */
+function saturated(writer: OnnxWriter, code: string): string {
+	const limited = (value: string, isBeyond: string, limit: string) =>
+		writer.emit("Where", [writer.emit(isBeyond, [value, limit]), limit, value]);
+	const below = limited(code, "Greater", writer.doubles([MAX_DERIVED_MAGNITUDE]));
+	return limited(below, "Less", writer.doubles([-MAX_DERIVED_MAGNITUDE]));
+}
+
+function zeroIfFit(writer: OnnxWriter, column: ReadColumn, code: string): string {
+	const mayBeMissing = column.kind === "category" || column.missing !== undefined;
+	const filled = mayBeMissing
+		? writer.emit("Where", [writer.emit("IsNaN", [code]), writer.floats([0]), code])
+		: code;
+	return writer.emit("Sub", [filled, filled]);
+}
