@@ -12,7 +12,6 @@ const ONE_TO_ONE = {
 	abs: "Abs",
 	floor: "Floor",
 	sqrt: "Sqrt",
-	ln: "Log",
 } as const;
 
 /** All values are float64 [batch, 1]. */
@@ -72,6 +71,8 @@ export class ExpressionWriter {
 				return this.#nullWith(this.#emit("Pow", a, b), a, b);
 			case "exp":
 				return this.#exponential(a);
+			case "ln":
+				return this.#ln(a);
 			case "log10":
 				return this.#logarithm(a, 10, Math.LN10);
 			case "log2":
@@ -108,9 +109,16 @@ export class ExpressionWriter {
 		return this.#emit("Where", isLarge, this.#emit("Mul", root, root), this.#emit("Exp", value));
 	}
 
+	/** Some runtimes raise a subnormal number to the least normal one. Its square root is normal. */
+	#ln(value: string): string {
+		const half = this.#emit("Log", this.#emit("Sqrt", value));
+		const isSubnormal = this.#emit("Less", value, this.constant(2 ** -1022));
+		return this.#emit("Where", isSubnormal, this.#emit("Add", half, half), this.#emit("Log", value));
+	}
+
 	/** ONNX has only the natural logarithm, and ln(1000) / ln(10) is below 3. Powers of the base are made exact. */
 	#logarithm(value: string, base: number, lnOfBase: number): string {
-		const ratio = this.#emit("Div", this.#emit("Log", value), this.constant(lnOfBase));
+		const ratio = this.#emit("Div", this.#ln(value), this.constant(lnOfBase));
 		const whole = this.#emit("Floor", this.#emit("Add", ratio, this.constant(0.5)));
 		const isPower = this.#emit("Equal", this.#emit("Pow", this.constant(base), whole), value);
 		return this.#emit("Where", isPower, whole, ratio);
