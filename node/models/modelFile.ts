@@ -2,7 +2,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
-import type { DerivationKeys } from "../../src/data/derivation/keys.ts";
+import type { DerivationKeys } from "../../src/data/features/derivationKeys.ts";
 import { jobKeysIn } from "../../src/learning/formats/derivationJson.ts";
 import { importLayersModel, weightFilesOf } from "../../src/learning/formats/layersModelImport.ts";
 import { derivationInOnnx, importOnnx } from "../../src/learning/formats/onnx.ts";

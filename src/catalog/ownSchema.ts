@@ -1,7 +1,7 @@
 /** How one participant reads its dataset in a job, and whether the dataset fits. */
 import { AlthingError } from "../../crypto/error.ts";
 import { effectiveSchema } from "../data/derivation/effectiveSchema.ts";
-import type { DerivationKeys } from "../data/derivation/keys.ts";
+import type { DerivationKeys } from "../data/features/derivationKeys.ts";
 import type { DatasetSchema } from "../data/schema.ts";
 import { choiceAt } from "../jobs/keys/columnChoices.ts";
 import { otherKeyThanPerson } from "../jobs/keys/keyedPersons.ts";

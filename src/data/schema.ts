@@ -6,9 +6,9 @@
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Dataset, Floats } from "./dataset.ts";
-import { derivedColumns, expressionKey } from "./derivation/keys.ts";
 import { categoryIndex } from "./features/categories.ts";
 import { decimalSchema, missingValuesSchema } from "./features/columnFormat.ts";
+import { derivedColumns, expressionKey } from "./features/derivationKeys.ts";
 import { boundsSchema, featuresSchema } from "./features/featureColumns.ts";
 import { FeatureEncoder, scaledLabel } from "./features/featureEncoder.ts";
 import { keyColumnsOf } from "./features/keyColumns.ts";

@@ -7,7 +7,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { describedColumns, effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import { derivationKeys } from "../../../src/data/derivation/keys.ts";
+import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { type ContributionBounds, contributionBoundsOf } from "../../../src/jobs/keys/contributionBounds.ts";

@@ -1,7 +1,7 @@
 /** Model evaluation, both local and federated. */
 
 import { z } from "zod";
-import { expressionKey } from "../../../src/data/derivation/keys.ts";
+import { expressionKey } from "../../../src/data/features/derivationKeys.ts";
 import { statedRecordCap } from "../../../src/jobs/keys/recordCap.ts";
 import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
 import { evaluationPrivacySchema } from "../../../src/techniques/evaluation/request.ts";

@@ -2,11 +2,11 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { checkExpression } from "../expressions/check.ts";
 import type { Expression, ValueType } from "../expressions/expression.ts";
+import { MAX_DERIVATION_LENGTH } from "../features/derivationKeys.ts";
 import { columnsOf, type FeatureColumn } from "../features/featureColumns.ts";
 import { keyColumnsOf } from "../features/keyColumns.ts";
 import { caseless, normalText } from "../features/text.ts";
 import type { Derivation, RegisteredSchema } from "../schema.ts";
-import { MAX_DERIVATION_LENGTH } from "./keys.ts";
 
 export interface CompiledDerivation {
 	/** The derived columns by name, in the order of their evaluation. */

@@ -1,10 +1,11 @@
 /** States a derivation in plain form, for approvers, the audit log and model cards. */
+
+import type { DerivedColumn } from "../features/derivationKeys.ts";
 import { columnsOf } from "../features/featureColumns.ts";
 import { caseless } from "../features/text.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { compileDerivation, readableColumns, withSources } from "./compile.ts";
 import { labelName } from "./effectiveSchema.ts";
-import type { DerivedColumn } from "./keys.ts";
 
 /** Labels are in lowercase. Each client capitalizes them in its own style. */
 export interface DerivationFact {

@@ -1,12 +1,12 @@
 /** Converts chunks of a registered dataset into chunks of an effective schema, one row at a time. */
 import type { ColumnChunk } from "../columns.ts";
 import { evaluate } from "../expressions/evaluate.ts";
+import { MAX_DERIVED_MAGNITUDE } from "../features/derivationKeys.ts";
 import { columnsOf } from "../features/featureColumns.ts";
 import { PERSON_WORDS } from "../persons/personIds.ts";
 import type { DatasetSchema, EffectiveSchema } from "../schema.ts";
 import { type CompiledDerivation, compileDerivation, readableColumns } from "./compile.ts";
 import { labelName } from "./effectiveSchema.ts";
-import { MAX_DERIVED_MAGNITUDE } from "./keys.ts";
 
 export class ChunkDeriver {
 	readonly #schema: EffectiveSchema;

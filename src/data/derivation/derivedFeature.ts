@@ -1,8 +1,8 @@
 /** The schema entry of a derived column. */
 import type { ValueType } from "../expressions/expression.ts";
+import type { DerivedColumn } from "../features/derivationKeys.ts";
 import { dayOf, type FeatureColumn } from "../features/featureColumns.ts";
 import { invalidDerivation } from "./compile.ts";
-import type { DerivedColumn } from "./keys.ts";
 
 const DAY_MS = 86_400_000;
 

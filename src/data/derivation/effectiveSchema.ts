@@ -2,6 +2,8 @@
  * The effective schema of a job: its label and features, derived ones included, and the derivation that computes
  * them from a registered dataset. It depends only on the registered schema and the job's keys.
  */
+
+import { type DerivationKeys, derivationKeysIn } from "../features/derivationKeys.ts";
 import { columnsOf, type FeatureColumn } from "../features/featureColumns.ts";
 import { caseless, normalText } from "../features/text.ts";
 import { type DatasetSchema, type Derivation, datasetSchemaShape, type RegisteredSchema } from "../schema.ts";
@@ -13,7 +15,6 @@ import {
 	withSources,
 } from "./compile.ts";
 import { derivedFeature } from "./derivedFeature.ts";
-import { type DerivationKeys, derivationKeysIn } from "./keys.ts";
 
 /** Decides the default features. A model must not see the sources of its label, and statistics may use any column. */
 export type ColumnUse = "model" | "statistics";

@@ -1,10 +1,10 @@
 /** Relates the derivation of an evaluation to that of the model which it evaluates. */
 import { isDeepStrictEqual } from "node:util";
 import type { Expression } from "../expressions/expression.ts";
+import { type DerivationKeys, derivationKeysIn } from "../features/derivationKeys.ts";
 import type { DatasetSchema, Derivation } from "../schema.ts";
 import { compileDerivation } from "./compile.ts";
 import { derivationKeysOf } from "./effectiveSchema.ts";
-import { type DerivationKeys, derivationKeysIn } from "./keys.ts";
 
 /**
  * Returns the keys of an evaluation: the model's, with its cohort narrowed by the evaluation's own `where`.

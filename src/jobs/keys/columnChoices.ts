@@ -7,14 +7,14 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { isPeerId } from "../../../crypto/primitives/identity.ts";
 import { columnText, type DerivationFact } from "../../data/derivation/derivationText.ts";
 import type { ColumnUse } from "../../data/derivation/effectiveSchema.ts";
+import { parse } from "../../data/expressions/parse.ts";
+import { canonicalText } from "../../data/expressions/syntax.ts";
 import {
 	type DerivationKeys,
 	derivationKeys,
 	derivationKeysIn,
 	MAX_DERIVATION_LENGTH,
-} from "../../data/derivation/keys.ts";
-import { parse } from "../../data/expressions/parse.ts";
-import { canonicalText } from "../../data/expressions/syntax.ts";
+} from "../../data/features/derivationKeys.ts";
 
 const MAX_ORGANIZATIONS = 100;
 

@@ -8,7 +8,7 @@ import {
 	effectiveSchema,
 	registeredSchemaOf,
 } from "../../data/derivation/effectiveSchema.ts";
-import { type DerivationKeys, derivationKeys } from "../../data/derivation/keys.ts";
+import { type DerivationKeys, derivationKeys } from "../../data/features/derivationKeys.ts";
 import { sharedSchema } from "../../data/formats/statedFormats.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../data/schema.ts";
 import { isSameValue, schemaDifferences } from "../../data/schemaDifferences.ts";

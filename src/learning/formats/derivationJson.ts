@@ -1,7 +1,6 @@
 /** A model's cohort and derived columns as exported files state them (docs/reference/model-formats.md). */
 import { AlthingError } from "../../../crypto/error.ts";
 import { derivationKeysOf } from "../../data/derivation/effectiveSchema.ts";
-import { type DerivationKeys, derivationKeys } from "../../data/derivation/keys.ts";
 import {
 	type Computation,
 	cohortTest,
@@ -9,6 +8,7 @@ import {
 	isComputed,
 } from "../../data/derivation/modelInputs.ts";
 import type { Expression } from "../../data/expressions/expression.ts";
+import { type DerivationKeys, derivationKeys } from "../../data/features/derivationKeys.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 
 type Records = Pick<DatasetSchema, "features" | "label" | "derivation">;

@@ -9,7 +9,7 @@ import { openStore, type Store } from "../../../node/store/index.ts";
 import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
 import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import { derivationKeys } from "../../../src/data/derivation/keys.ts";
+import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
 import { charterOf } from "../jobs/oneNode.ts";
 
 const number = { kind: "number", bounds: [0, 5000] };

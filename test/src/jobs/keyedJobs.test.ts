@@ -5,7 +5,7 @@ import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
 import { ownSchema, unfitFor } from "../../../src/catalog/ownSchema.ts";
 import { checkAnyJob } from "../../../src/catalog/specification.ts";
 import { derivationOf, disclosureOf } from "../../../src/catalog/techniques.ts";
-import { MAX_DERIVATION_LENGTH } from "../../../src/data/derivation/keys.ts";
+import { MAX_DERIVATION_LENGTH } from "../../../src/data/features/derivationKeys.ts";
 import { registeredSchemaShape } from "../../../src/data/schema.ts";
 import { listedRecords } from "../../../src/jobs/keys/keyedPersons.ts";
 import { charter, keys } from "../../node/jobs/judging.ts";

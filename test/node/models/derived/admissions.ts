@@ -1,6 +1,6 @@
 /** A hospital table, and jobs that derive columns from it. */
 import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { derivationKeys } from "../../../../src/data/derivation/keys.ts";
+import { derivationKeys } from "../../../../src/data/features/derivationKeys.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
 
 export const admissions = registeredSchemaShape.parse({

@@ -5,7 +5,7 @@ import { collectParts } from "../../../../src/data/collect.ts";
 import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
 import { cohortSizes, cohortSource } from "../../../../src/data/derivation/cohortSource.ts";
 import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { derivationKeys } from "../../../../src/data/derivation/keys.ts";
+import { derivationKeys } from "../../../../src/data/features/derivationKeys.ts";
 import { type EffectiveSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
 import { type SplitKind, splitterOf } from "../../../../src/data/split/split.ts";
 

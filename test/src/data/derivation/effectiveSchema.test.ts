@@ -6,12 +6,12 @@ import {
 	derivationKeysOf,
 	effectiveSchema,
 } from "../../../../src/data/derivation/effectiveSchema.ts";
+import { evaluationKeys, followsDerivation } from "../../../../src/data/derivation/narrowing.ts";
 import {
 	derivationKeys,
 	MAX_DERIVATION_LENGTH,
 	MAX_DERIVED_COLUMNS,
-} from "../../../../src/data/derivation/keys.ts";
-import { evaluationKeys, followsDerivation } from "../../../../src/data/derivation/narrowing.ts";
+} from "../../../../src/data/features/derivationKeys.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
 import { ADMISSIONS, COHORT } from "./admissions.ts";
