@@ -2,6 +2,7 @@
 
 import { afterAll, afterEach, beforeAll, describe, expect } from "vitest";
 import { CHROMIUM } from "./browser.ts";
+import { datasetCases } from "./datasetCases.ts";
 import { frameCases } from "./frameCases.ts";
 import { officerCases } from "./officerCases.ts";
 import { operatorCases } from "./operatorCases.ts";
@@ -18,4 +19,5 @@ describe.skipIf(CHROMIUM === undefined && process.env.ALTHING_TEST_ALL !== "1")(
 	describe("the privacy officer", () => officerCases(stage));
 	describe("the data scientist", () => scientistCases(stage));
 	describe("the operator", () => operatorCases(stage));
+	describe("the datasets", () => datasetCases(stage));
 });

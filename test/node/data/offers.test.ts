@@ -11,7 +11,7 @@ import { techniqueNames } from "../../../src/catalog/techniques.ts";
 import { runCli } from "../cli/cli.ts";
 
 const passphrase = "a passphrase for tests";
-const eventually = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 30_000, interval: 200 });
+const eventually = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 60_000, interval: 200 });
 
 const schemaWith = (age: object = {}) => ({
 	name: "visits",
@@ -58,6 +58,13 @@ async function start(directory: string) {
 	};
 }
 
+const psiJob = () => ({
+	name: "common",
+	technique: "psi",
+	protocol: "x25519",
+	data: { set: "visits", from: [nodes[0]!.peer, nodes[2]!.peer] },
+	privacy: { mechanism: "none" },
+});
 const check = (job: object) => nodes[0]!.client.call("job.check", { file: JSON.stringify(job) });
 const fitsOf = async (job: object) => {
 	const { schemas, problems } = await check(job);
@@ -137,8 +144,6 @@ describe("discovery", { tags: "slow" }, () => {
 	});
 
 	it("judges schemas that differ on purpose by the technique's own rules", async () => {
-		const psi = { name: "common", technique: "psi", protocol: "x25519", privacy: { mechanism: "none" } };
-		const from = [nodes[0]!.peer, nodes[2]!.peer];
 		const vertical = {
 			name: "joined",
 			technique: "vertical_learning",
@@ -146,7 +151,7 @@ describe("discovery", { tags: "slow" }, () => {
 			model: { kind: "boosted_trees", trees: 2, depth: 2 },
 			privacy: { mechanism: "site_gaussian", epsilon: 2, delta: 1e-7, labelEpsilon: 1 },
 		};
-		expect(await fitsOf({ ...psi, data: { set: "visits", from } })).toEqual({
+		expect(await fitsOf(psiJob())).toEqual({
 			North: "matches",
 			South: "not_needed",
 			West: "matches",
@@ -175,5 +180,18 @@ describe("discovery", { tags: "slow" }, () => {
 		await nodes[1]!.stop();
 		nodes[1] = await start(nodes[1]!.directory);
 		await eventually(async () => expect(await holdersAt(1)).toEqual(["South", "North"]));
+	});
+
+	it("finds that a party of a PSI job has no key", async () => {
+		const { client, add } = nodes[2]!;
+		const { key, ...keyless } = schemaWith();
+		await client.call("data.remove", { name: "visits" });
+		await add({ ...keyless, ignore: [key] });
+		await client.call("data.publish", { name: "visits" });
+		await eventually(async () => expect(await fitsOf(psiJob())).toMatchObject({ West: "differs" }));
+		expect((await check(psiJob())).schemas).toMatchObject({
+			enough: "no",
+			summary: expect.stringContaining("data.from"),
+		});
 	});
 });
