@@ -1,6 +1,6 @@
 /**
  * Audit log entries about datasets. They contain public sizes and column names, but never a dataset's
- * location.
+ * location or mapping.
  */
 
 import type { FactsOf, NewEntry } from "../../src/audit/entry.ts";
@@ -8,7 +8,7 @@ import { derivationFacts, sourceColumnsOf } from "../../src/data/derivation/deri
 import { idColumnsOf } from "../../src/data/features/keyColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { publicSizes } from "./publicSize.ts";
-import type { RegisteredDataset } from "./registered.ts";
+import { mappingOf, type RegisteredDataset } from "./registered.ts";
 
 /** Further columns, as in image or gene data, are only counted. */
 const MAX_COLUMNS = 256;
@@ -23,7 +23,7 @@ export function dataAdded(
 		type: "data.added",
 		actor,
 		dataset: name,
-		facts: { ...extentOf(dataset), account, safeHarbor, since },
+		facts: { ...extentOf(dataset), account, safeHarbor, since, ...(mappingOf(dataset) && { mapped: true }) },
 	};
 }
 

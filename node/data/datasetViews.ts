@@ -9,7 +9,7 @@ import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.t
 import type { JsonObject } from "../api/common.ts";
 import type { Dataset, DatasetDetail } from "../api/data/datasets.ts";
 import { unitsOf } from "./publicSize.ts";
-import { locationOf, type RegisteredDataset, trainerOf } from "./registered.ts";
+import { locationOf, mappingOf, type RegisteredDataset, trainerOf } from "./registered.ts";
 
 /** Returns the summary view. The RPC layer uses `capacity` to derive the sizes that a data scientist sees. */
 export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacity?: number } {
@@ -53,6 +53,7 @@ export function detailOf(
 	const { label, key, person } = dataset.description;
 	const formats = about.isForOperator ? locationOf(dataset)?.formats : undefined;
 	const stated = about.isForOperator ? dataset.stated : statedForOthers(dataset);
+	const mapping = mappingOf(dataset);
 	// Files with a built-in schema have a known column order.
 	const byPlace = dataset.source === "inline" ? columnOrderWarning(dataset.description) : undefined;
 	const warnings = [
@@ -72,6 +73,8 @@ export function detailOf(
 		],
 		records: dataset.description as unknown as JsonObject,
 		jobs: [...jobs],
+		...(mapping && { mapped: true }),
+		...(mapping && about.isForOperator && { mapping: mapping as JsonObject }),
 		...(stated === undefined ? {} : { stated }),
 		...(formats === undefined || formats.length === 0 ? {} : { formats }),
 		...(warnings.length === 0 ? {} : { warnings }),
@@ -83,13 +86,14 @@ export function detailOf(
 /**
  * Returns the declared formats that other roles may see. `althing train` declares formats inferred from few
  * records, which would reveal those records. It does so only for the label and for columns with `unreadable:
- * missing`, so their decimal marks and date formats are omitted.
+ * missing`, so their decimal marks and date formats are omitted. A mapped file's own column names are omitted too.
  */
-function statedForOthers({ stated = {}, description }: RegisteredDataset): StatedFormats | undefined {
+function statedForOthers(dataset: RegisteredDataset): StatedFormats | undefined {
+	const { stated = {}, description } = dataset;
 	const strict = columnsOf(description.features).filter((column) => !isLenient(column));
 	const shown = new Set(strict.map(({ name }) => caseless(name)));
 	const { formats = {}, ...common } = stated;
-	const columns = Object.entries(formats).flatMap(([name, format]) => {
+	const columns = Object.entries(mappingOf(dataset) ? {} : formats).flatMap(([name, format]) => {
 		if (shown.has(caseless(name))) return Object.keys(format).length === 0 ? [] : [[name, format] as const];
 		const { missingValues } = format;
 		return missingValues === undefined ? [] : [[name, { missingValues }] as const];

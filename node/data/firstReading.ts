@@ -76,11 +76,12 @@ export async function readTable(
 	{ registered, sketchKey, streams, settings, location, stream, withSamePersons }: TableReading,
 ): Promise<ReadDataset & { readonly summary: DataSummary }> {
 	const { name, path, description, stated } = unread;
+	const declared = { ...unread, isMapped: location.mapping !== undefined };
 	const survey = (splitKey: Uint8Array, split: SplitKind) =>
 		streams.survey({ location, description, splitKey, split, settings, sketchKey, stated });
 	const splitLike = async (earlier: RegisteredDataset | undefined) => {
 		const { splitKey } = earlier ?? unread;
-		const surveyed = await survey(splitKey, nextSplit(earlier, unread));
+		const surveyed = await survey(splitKey, nextSplit(earlier, declared));
 		// With different columns, every row is rehashed, so there is no legacy split to keep.
 		const isLost = surveyed.split === "raw" && splitName("raw", unread, surveyed.dealtBy) !== earlier?.split;
 		return isLost ? await survey(splitKey, newSplit(unread)) : surveyed;
@@ -93,7 +94,7 @@ export async function readTable(
 	const { splitKey } = earlier ?? unread;
 	const isDone =
 		equalBytes(splitKey, (before ?? unread).splitKey) &&
-		nextSplit(earlier, unread) === nextSplit(before, unread);
+		nextSplit(earlier, declared) === nextSplit(before, declared);
 	const surveyed = isDone ? first : await splitLike(earlier);
 	const { trainingRows, heldOutRows, columns, content, fingerprint, occurrences, persons } = surveyed;
 	const split = splitName(surveyed.split, unread, surveyed.dealtBy);

@@ -1,5 +1,6 @@
 /** The stored form of a registered dataset, and the identifiers of its split and budget account. */
 
+import { fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
 import { z } from "zod";
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
@@ -103,4 +104,14 @@ export function trainerOf({ path }: Pick<RegisteredDataset, "path">): string | u
 /** Returns the location of a streamed or in-memory dataset. */
 export function locationOf({ streamed, inMemory }: RegisteredDataset): StreamedLocation | undefined {
 	return streamed ?? inMemory;
+}
+
+export function mappingOf(dataset: RegisteredDataset): Mapping | undefined {
+	return locationOf(dataset)?.mapping;
+}
+
+/** Returns the source's own name for the person column. Under one schema, a mapping can choose another column. */
+export function personColumnOf(dataset: RegisteredDataset): string | undefined {
+	const { person } = dataset.description;
+	return person === undefined ? undefined : fileNamer(mappingOf(dataset))(person);
 }

@@ -20,11 +20,14 @@ export function newSplit({ capacity, description }: Declared): SplitKind {
 
 /**
  * Keeps a legacy split, so that no record changes sides. The split of release 0.1 lasts only as long as its
- * schema.
+ * schema, and ends with a mapping: it hashes the model inputs, which a mapping changes.
  */
-export function nextSplit(earlier: RegisteredDataset | undefined, added: Declared): SplitKind {
+export function nextSplit(
+	earlier: RegisteredDataset | undefined,
+	added: Declared & { readonly isMapped?: boolean },
+): SplitKind {
 	if (added.description.person !== undefined) return "person";
-	if (earlier !== undefined && splitOf(earlier) === scaledSplit(added.description)) return "scaled";
+	if (earlier !== undefined && !added.isMapped && splitOf(earlier) === scaledSplit(added.description)) return "scaled";
 	return earlier !== undefined && splitKind(earlier) === "raw" ? "raw" : newSplit(added);
 }
 

@@ -48,6 +48,10 @@ export const datasetDetail = dataset.extend({
 	stated: columnFormat.extend({ formats: z.record(z.string(), columnFormat).optional() }).optional(),
 	/** The format used to read each column. Shown only to the operator. */
 	formats: z.array(columnFormat.extend({ column: z.string() })).optional(),
+	/** Whether the source is read through a mapping of its own names, units and codes to the schema. */
+	mapped: z.boolean().optional(),
+	/** That mapping. Shown only to the operator. */
+	mapping: jsonObject.optional(),
 	/** Possible problems with the dataset, and their remedies. */
 	warnings: z.array(z.string()).optional(),
 	/** Exact counts from the first read. Shown only to the operator who registers the dataset. */

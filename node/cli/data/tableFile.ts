@@ -1,4 +1,5 @@
 /** Opens a file of records that is not registered. */
+import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -10,6 +11,7 @@ export interface RowsOptions {
 	/** The sheet to read, if the file is a workbook. */
 	readonly sheet?: string | undefined;
 	readonly stated?: StatedFormats | undefined;
+	readonly mapping?: Mapping | undefined;
 	/** Receives warnings for the operator about how the file was read. */
 	readonly warn?: ((warning: string) => void) | undefined;
 }
@@ -23,10 +25,10 @@ export async function tableOpener(
 	path: string,
 	folder: string,
 	description: DatasetSchema,
-	{ sheet, stated, warn }: RowsOptions,
+	{ sheet, stated, mapping, warn }: RowsOptions,
 ): Promise<() => Promise<RecordSource>> {
 	const settings = { ...READING, copiesFolder: folder };
-	const { location, warnings } = await examined({ kind: "file", path, sheet, stated }, description, settings);
+	const { location, warnings } = await examined({ kind: "file", path, sheet, stated, mapping }, description, settings);
 	for (const warning of warnings) warn?.(warning);
 	return () => openLocation(location, description, settings);
 }

@@ -2,7 +2,7 @@
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { SplitRecords } from "../../budget/budgets.ts";
 import type { ReadDataset } from "../firstReading.ts";
-import { accountOf, type RegisteredDataset, splitIdOf } from "../registered.ts";
+import { accountOf, personColumnOf, type RegisteredDataset, splitIdOf } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
 import { type BudgetOverride, chooseBudget, type Lookup } from "./budgetChoice.ts";
 import type { Found, RecordIndex } from "./recordIndex.ts";
@@ -39,9 +39,9 @@ export async function assignBudget(
 	const hasMoved = before?.uncompared !== undefined && read.twin?.budgetChosen === true;
 	// Records that are already registered expose nothing new, even if they overlap other datasets.
 	const original = isUnchanged && !hasMoved ? before : read.twin;
-	const { person } = read.dataset.description;
+	const person = personColumnOf(read.dataset);
 	// The same records under a new person column may have persons that another account covers.
-	const hasNewPersons = person !== undefined && person !== original?.description.person;
+	const hasNewPersons = person !== undefined && person !== (original && personColumnOf(original));
 	const { matches, uncompared }: Found =
 		original === undefined || budgetOf !== undefined || hasNewPersons
 			? await index.find(read.dataset, read.sketch)

@@ -3,7 +3,7 @@ import { hasCode } from "../../../crypto/error.ts";
 import type { Store } from "../../store/index.ts";
 import { sharesPersons } from "../overlap/personSketch.ts";
 import type { Sketch } from "../overlap/sketch.ts";
-import { accountOf, locationOf, type RegisteredDataset, trainerOf } from "../registered.ts";
+import { accountOf, locationOf, personColumnOf, type RegisteredDataset, trainerOf } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
 import type { DataStreams } from "../streaming/streams.ts";
 import type { StreamedSet, Surveyed } from "../streaming/streamTasks.ts";
@@ -174,7 +174,7 @@ export class RecordIndex {
 		// A copied or restored file has a different modification time, so compare its content instead.
 		const source =
 			"path" in location
-				? ({ kind: "file", path: location.path, decimal, sheet: sheet?.name } as const)
+				? ({ kind: "file", path: location.path, decimal, sheet: sheet?.name, mapping: location.mapping } as const)
 				: location;
 		// The raw code of a cell such as `inf` depends on whether its column is read as numbers or as texts.
 		const known = {
@@ -211,7 +211,7 @@ function registrationId({ name, addedAt }: RegisteredDataset): string {
 /** Release 0.1 stored no content digest, so the registration time distinguishes its versions. */
 function recordsOf(dataset: RegisteredDataset): SketchedRecords {
 	const { name, addedAt, content = addedAt, fingerprint } = dataset;
-	const { person } = dataset.description;
+	const person = personColumnOf(dataset);
 	return {
 		dataset: name,
 		account: accountOf(dataset),

@@ -1,4 +1,6 @@
 /** The stored location of a dataset, and the check that a file has not changed since registration. */
+import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
+import { type Mapping, mappingShape } from "../../../src/data/mapping/keys.ts";
 import { stat } from "node:fs/promises";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -12,6 +14,8 @@ import type { RemoteSettings } from "./remoteSource.ts";
 
 /** Absent if the dataset was registered with one notation for all columns. */
 const formats = decidedFormatsSchema.optional();
+/** Part of the location, so that no pass can read the source without it. `formats` names the source's own columns. */
+const mapping = mappingShape.optional();
 
 const fileLocationSchema = z.strictObject({
 	kind: z.enum(["csv", "json", "parquet", "idx"]),
@@ -26,6 +30,7 @@ const fileLocationSchema = z.strictObject({
 	/** The indices of CSV columns that are read as text, because some cells are not plain numbers. */
 	texts: z.array(z.int()).optional(),
 	formats,
+	mapping,
 });
 export type FileLocation = z.infer<typeof fileLocationSchema>;
 
@@ -40,12 +45,14 @@ export const locationSchema = z.discriminatedUnion("kind", [
 		table: z.string(),
 		credentialsFile: z.string(),
 		formats,
+		mapping,
 	}),
 	z.strictObject({
 		kind: z.literal("remote"),
 		url: z.string(),
 		credentialsFile: z.string().optional(),
 		formats,
+		mapping,
 	}),
 ]);
 export type StreamedLocation = z.infer<typeof locationSchema>;
@@ -57,6 +64,7 @@ export interface UnreadFile {
 	/** The decimal mark declared by the operator. */
 	readonly decimal?: "." | "," | undefined;
 	readonly stated?: StatedFormats | undefined;
+	readonly mapping?: Mapping | undefined;
 	/** The worksheet to read. Required if several may hold the table. */
 	readonly sheet?: string | undefined;
 }
@@ -79,15 +87,22 @@ export interface StreamSettings {
  * @throws AlthingError `data.*`: see fileKind, findSheet, textFormat and countJsonRecords
  */
 export async function recognized(
-	{ path, decimal, sheet: name }: Omit<UnreadFile, "kind">,
-	description?: DatasetSchema,
+	{ path, decimal, sheet: name, mapping }: Omit<UnreadFile, "kind">,
+	shared?: DatasetSchema,
 ): Promise<FileLocation> {
 	const { kind, gzip } = await fileKind(path);
 	if (name !== undefined && kind !== "zip")
 		throw new AlthingError("data.choose_sheet", `Data file ${path} is not an Excel workbook. Omit --sheet.`, {
 			path,
 		});
-	const file = { path, ...(await stampOf(path)) };
+	if (mapping !== undefined && kind === "idx")
+		throw new AlthingError(
+			"data.bad_mapping",
+			`Data file ${path} holds images, which have no columns to map. Omit the mapping.`,
+			{ path },
+		);
+	const description = shared && fileSchema(shared, mapping);
+	const file = { path, ...(await stampOf(path)), ...(mapping && { mapping }) };
 	if (kind === "json") return { kind, ...file, records: await countJsonRecords({ path, gzip }) };
 	if (kind === "parquet" || kind === "idx") return { kind, ...file };
 	const sheet =

@@ -1,5 +1,7 @@
 /** Opens a dataset's location with the reader for its kind: a local file, a Postgres table or a remote object. */
 
+import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
+import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSource, type RegisteredSplit } from "../../../src/data/derivation/cohortSource.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
@@ -35,15 +37,20 @@ export async function openLocation(
 			split,
 		);
 	}
+	const found = location.kind === "file" ? (await examined(location, description, settings)).location : location;
+	const open = (schema: DatasetSchema) => openReader(found, schema, settings, options);
+	return found.mapping === undefined ? open(description) : mappedSource(description, found.mapping, open);
+}
+
+/** @param description in the source's own names, units and codes */
+async function openReader(
+	location: StreamedLocation,
+	description: DatasetSchema,
+	settings: StreamSettings,
+	options: TableSourceOptions,
+): Promise<RecordSource> {
 	const limits = { threads: settings.engineThreads, memoryMiB: settings.engineMemoryMiB };
 	switch (location.kind) {
-		case "file":
-			return openLocation(
-				(await examined(location, description, settings)).location,
-				description,
-				settings,
-				options,
-			);
 		case "postgres":
 			return (await import("./postgres/postgresSource.ts")).openPostgres(location, description);
 		case "remote":
@@ -66,7 +73,7 @@ export async function openLocation(
 
 /**
  * Determines how to read an unregistered source: its file type and the format of each column in the schema.
- * @param stated formats that override the schema's
+ * @param stated formats that override those of the schema and the mapping, by the source's own column names
  * @throws AlthingError `data.*`: see {@link recognized} and decideFormats
  */
 export async function examined(
@@ -78,7 +85,8 @@ export async function examined(
 	const found = unread.kind === "file" ? await recognized(unread, description) : unread;
 	if (found.kind === "idx") return { location: found, warnings: [] };
 	const source = await openLocation(found, description, settings);
-	return withFormats(found, source, description, stated, signal).finally(() => source.close());
+	const local = fileSchema(description, found.mapping);
+	return withFormats(found, source, local, stated, signal).finally(() => source.close());
 }
 
 function statedOf(unread: StreamedLocation | UnreadFile): StatedFormats {

@@ -2,6 +2,7 @@
  * The registration pass over a dataset. It detects the format, validates every record and counts the
  * train/test split.
  */
+import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -46,6 +47,7 @@ async function surveyAt(
 	signal: AbortSignal,
 ): Promise<Surveyed> {
 	const { description, splitKey: key, split: kind, settings, sketchKey } = set;
+	const local = fileSchema(description, location.mapping);
 	const source = await openLocation(location, description, settings, { raw: true, cells: true });
 	try {
 		const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
@@ -75,7 +77,8 @@ async function surveyAt(
 		const parts = async (): Promise<Parts> => {
 			if (byPerson !== undefined) {
 				const { heldOutRows, persons } = byPerson;
-				return { split: kind, dealtBy: digestOfNames([caseless(description.person!)]), heldOutRows, persons };
+				// The file's name for the column: a mapping that takes the persons from another one is another split.
+				return { split: kind, dealtBy: digestOfNames([caseless(local.person!)]), heldOutRows, persons };
 			}
 			if (isLegacySplit(kind)) {
 				const heldOutRows =
@@ -92,7 +95,7 @@ async function surveyAt(
 		};
 		const counted = await parts();
 		const isWarned = description.person === undefined && set.known === undefined;
-		const warnings = isWarned ? await repetitionWarnings(source, description, keys.finish(), signal) : [];
+		const warnings = isWarned ? await repetitionWarnings(source, local, keys.finish(), signal) : [];
 		// The file must not have changed while it was counted.
 		await requireUnchanged(location);
 		return {

@@ -59,6 +59,11 @@ export const dataMethods = [
 			 * `dateFormat` and `missingValues` apply to all columns. `formats` sets these and `decimal` per column.
 			 */
 			...statedFormatsSchema.omit({ decimal: true }).shape,
+			/**
+			 * Maps the source's own column names, units and codes to the schema, as a mapping file does. `formats` then
+			 * takes the source's names.
+			 */
+			mapping: jsonObject.optional(),
 		}),
 		result: datasetDetail,
 		errors: [
@@ -78,6 +83,7 @@ export const dataMethods = [
 			"data.ambiguous_numbers",
 			"data.ambiguous_dates",
 			"data.bad_format",
+			"data.bad_mapping",
 			"data.over_capacity",
 			"data.several_budgets",
 			"data.bad_budget_choice",

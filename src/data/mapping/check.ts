@@ -1,0 +1,143 @@
+/** Validates a mapping against the schema that it maps to. */
+import type { z } from "zod";
+import { columnsNamed } from "../columnOrder.ts";
+import { categoryIndex } from "../features/categories.ts";
+import { ANY_NUMBER, valueReader } from "../features/cellCodes.ts";
+import type { FeatureColumn } from "../features/featureColumns.ts";
+import { idColumnsOf } from "../features/keyColumns.ts";
+import { normalText } from "../features/text.ts";
+import type { DatasetSchema } from "../schema.ts";
+import {
+	type ColumnMapping,
+	entriesOf,
+	fileNamer,
+	ignoredBy,
+	type Mapping,
+	mappingShape,
+} from "./keys.ts";
+import { yesNoTarget } from "./localCodes.ts";
+
+interface Problem {
+	readonly path: (string | number)[];
+	readonly message: string;
+}
+
+/** The keys that apply to each kind of column, besides `column`. Ids and ignored columns can only be renamed. */
+const KEYS = {
+	number: ["factor", "offset", "missingValues", "decimal"],
+	date: ["missingValues", "dateFormat"],
+	category: ["values", "missingValues"],
+	"yes-no": ["values", "missingValues"],
+} as const;
+const MAX_MAPPED_CODES = 100_000;
+const MAX_NAMED = 20;
+
+/** Returns the shape of the mappings to a registered schema. Its issues have the path of the key at fault. */
+export function mappingShapeFor(schema: DatasetSchema): z.ZodType<Mapping> {
+	return mappingShape.superRefine(
+		(mapping, { addIssue }) => {
+			for (const problem of problemsOf(mapping, schema)) addIssue({ code: "custom", ...problem });
+		},
+		{ when: ({ issues }) => issues.length === 0 },
+	);
+}
+
+function problemsOf(mapping: Mapping, schema: DatasetSchema): Problem[] {
+	const entries = entriesOf(mapping);
+	const codes = entries.values().reduce((sum, { values = {} }) => sum + Object.keys(values).length, 0);
+	if (codes > MAX_MAPPED_CODES)
+		return [{ path: [], message: `The mapping lists ${codes} codes, and the limit is ${MAX_MAPPED_CODES}.` }];
+	const lists = Object.keys(mapping).filter((name) => name !== "ignore" && Array.isArray(mapping[name]));
+	if (lists.length > 0)
+		return lists.map((name) => ({ path: [name], message: "must be one column of the file, not a list" }));
+	if (entries.size + ignoredBy(mapping).length === 0)
+		return [{ path: [], message: "The mapping is empty. Map a column, or omit the mapping." }];
+	const columns = mappableColumns(schema);
+	const names = Object.keys(mapping).filter((name) => !Array.isArray(mapping[name]));
+	const unknown = `is not a column of schema "${schema.name}". Keys are the schema's names: ${listed([...columns.keys()])}`;
+	return [
+		...repeated(names).map((name) => ({ path: [name], message: "is mapped twice" })),
+		...[...entries].flatMap(([name, entry]): Problem[] => {
+			if (!columns.has(name))
+				return [{ path: [name], message: name === "ignore" ? "must be a list of columns" : unknown }];
+			return entryProblems(entry, columns.get(name)).map(({ path, message }) => ({
+				path: [name, ...path],
+				message,
+			}));
+		}),
+		...sharedColumns(mapping, schema),
+	];
+}
+
+/** The schema's columns by name, with the definition of those whose cells are decoded. */
+function mappableColumns(schema: DatasetSchema): Map<string, FeatureColumn | undefined> {
+	const { features, label, ignore = [] } = schema;
+	const columns = new Map<string, FeatureColumn | undefined>();
+	for (const column of "columns" in features ? features.columns : []) columns.set(column.name, column);
+	if (label.kind === "number") columns.set(normalText(label.column), ANY_NUMBER);
+	if (label.kind === "class")
+		columns.set(normalText(label.column), { kind: "category", name: label.column, values: label.classes });
+	for (const name of [...idColumnsOf(schema), ...ignore]) columns.set(normalText(name), undefined);
+	return columns;
+}
+
+function entryProblems(entry: ColumnMapping, column: FeatureColumn | undefined): Problem[] {
+	const allowed: readonly string[] = ["column", ...(column === undefined ? [] : KEYS[column.kind])];
+	const kind = column === undefined ? "a key, person or ignored" : `a ${column.kind}`;
+	const misplaced = Object.keys(entry).filter((key) => !allowed.includes(key));
+	if (misplaced.length > 0)
+		return misplaced.map((key) => ({
+			path: [key],
+			message: `does not apply to ${kind} column, which takes ${allowed.join(", ")}`,
+		}));
+	return column?.kind === "category" || column?.kind === "yes-no" ? codeProblems(entry, column) : [];
+}
+
+function codeProblems(
+	{ values = {}, missingValues = [] }: ColumnMapping,
+	column: Extract<FeatureColumn, { kind: "category" | "yes-no" }>,
+): Problem[] {
+	const codeOf = column.kind === "yes-no" ? yesNoTarget(column) : valueReader(column, {});
+	const targets = listed(column.kind === "yes-no" ? ["yes", "no"] : column.values);
+	const codes = Object.keys(values);
+	const twice = new Set(repeated(codes));
+	const missing = new Set(missingValues.map(categoryIndex(codes)));
+	const problemOf = (code: string, index: number) => {
+		if (normalText(code) === "") return "an empty cell is always a missing value, and cannot be mapped";
+		if (twice.has(code)) return "is listed twice";
+		if (missing.has(index)) return "is also listed under `missingValues`";
+		if (codeOf(values[code]!) !== undefined) return undefined;
+		return `"${values[code]}" is not among the schema's values: ${targets}. Write the file's code first, then the schema's value`;
+	};
+	return codes.flatMap((code, index) => {
+		const message = problemOf(code, index);
+		return message === undefined ? [] : [{ path: ["values", code], message }];
+	});
+}
+
+/** Finds the file's columns that would be read twice, or both read and ignored. */
+function sharedColumns(mapping: Mapping, schema: DatasetSchema): Problem[] {
+	const inFile = fileNamer(mapping);
+	const readers = Map.groupBy(columnsNamed(schema), inFile);
+	const twice = [...readers].flatMap(([column, names]) => {
+		if (names.length === 1) return [];
+		const message = `the file's column "${column}" would be read as both "${names[0]}" and "${names[1]}". Give each its own column`;
+		return [{ path: [names.findLast((name) => name !== column)!], message }];
+	});
+	const ignored = ignoredBy(mapping).flatMap((column, index) => {
+		const [name] = readers.get(column) ?? [];
+		const message = `the file's column "${column}" is read as "${name}", so it cannot be ignored`;
+		return name === undefined ? [] : [{ path: ["ignore", index], message }];
+	});
+	return [...twice, ...ignored];
+}
+
+/** The texts that equal an earlier one after normalization. */
+function repeated(texts: readonly string[]): string[] {
+	return [...Map.groupBy(texts, normalText).values()].flatMap((same) => same.slice(1));
+}
+
+function listed(names: readonly string[]): string {
+	const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "";
+	return names.slice(0, MAX_NAMED).join(", ") + more;
+}

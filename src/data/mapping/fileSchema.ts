@@ -1,0 +1,125 @@
+/**
+ * Restates a shared schema in the terms of one mapped file. Readers open the file with that schema, so none of them
+ * knows about mappings, and mappedSource.ts converts the codes that they yield.
+ */
+import { columnsNamed, statesOrder } from "../columnOrder.ts";
+import { ANY_NUMBER, missingCodeValues } from "../features/cellCodes.ts";
+import { type FeatureColumn, isLenient } from "../features/featureColumns.ts";
+import { keyColumnsOf } from "../features/keyColumns.ts";
+import { numberIn } from "../features/numberTexts.ts";
+import { normalText } from "../features/text.ts";
+import type { DatasetSchema } from "../schema.ts";
+import { type ColumnMapping, entriesOf, fileNamer, ignoredBy, type Mapping } from "./keys.ts";
+import { type LocalCode, listCodes, localWords, unclaimed } from "./localCodes.ts";
+import { changesUnit, inSchemaUnit } from "./units.ts";
+
+/** Turns a code under the file's schema into the code under the shared one. */
+export type Conversion = (code: number) => number;
+
+/** A column as the file has it. Without `convert`, its codes are already those of the shared schema. */
+interface Restated<Column> {
+	readonly local: Column;
+	readonly convert?: Conversion | undefined;
+}
+
+type Label = DatasetSchema["label"];
+type NumberColumn = Extract<FeatureColumn, { kind: "number" }>;
+
+/** Stands for the class under `otherwise`, whose own name may be one of the file's codes for another class. */
+const OTHER_CLASS = "\u0000";
+
+/** Returns the schema by which a file is read: the shared one, unless there is a mapping. */
+export function fileSchema(schema: DatasetSchema, mapping: Mapping | undefined): DatasetSchema {
+	return mapping === undefined ? schema : restated(schema, mapping).local;
+}
+
+/**
+ * @param mapping valid for the registered schema (check.ts). `schema` may read fewer columns, as for a prediction, and
+ *   the others are then ignored.
+ * @returns the file's schema, and the conversions of the named features and the label
+ */
+export function restated(schema: DatasetSchema, mapping: Mapping) {
+	const entries = entriesOf(mapping);
+	const inFile = fileNamer(mapping);
+	const entryOf = (name: string) => entries.get(normalText(name)) ?? {};
+	const { features, key, person, ignore = [], columnOrder } = schema;
+	const columns = ("columns" in features ? features.columns : []).map((column) =>
+		restatedColumn({ ...column, name: inFile(column.name) }, entryOf(column.name)),
+	);
+	const label: Restated<Label> =
+		schema.label.kind === "none"
+			? { local: schema.label }
+			: restatedLabel({ ...schema.label, column: inFile(schema.label.column) }, entryOf(schema.label.column));
+	const read: DatasetSchema = {
+		name: schema.name,
+		label: label.local,
+		features: "columns" in features ? { ...features, columns: columns.map(({ local }) => local) } : features,
+		...(key !== undefined && { key: keyColumnsOf(schema).map(inFile) }),
+		...(person !== undefined && { person: inFile(person) }),
+	};
+	const unread = new Set([...[...ignore, ...entries.keys()].map(inFile), ...ignoredBy(mapping)]);
+	// Names such as V3 give the file's own order, which the schema's must not override.
+	const isOrdered = statesOrder(read) && columnsNamed(schema).some((name) => inFile(name) !== name);
+	const local: DatasetSchema = {
+		...read,
+		ignore: [...unread.difference(new Set(columnsNamed(read)))],
+		...(columnOrder !== undefined && !isOrdered && { columnOrder: columnOrder.map(inFile) }),
+	};
+	return { local, features: columns.map(({ convert }) => convert), label: label.convert };
+}
+
+function restatedColumn(column: FeatureColumn, entry: ColumnMapping): Restated<FeatureColumn> {
+	if (column.kind === "number") return restatedNumber(column, entry);
+	const missingValues = [...unclaimed(column.missingValues ?? [], entry), ...(entry.missingValues ?? [])];
+	if (column.kind === "date")
+		return { local: { ...column, missingValues, dateFormat: entry.dateFormat ?? column.dateFormat } };
+	if (entry.values === undefined) return { local: { ...column, missingValues } };
+	if (column.kind === "yes-no") return { local: { ...column, missingValues, ...localWords(column, entry) } };
+	const codes = listCodes(column.values, entry);
+	return { local: { ...column, missingValues, values: codes.map(([text]) => text) }, convert: recoder(codes) };
+}
+
+/**
+ * The schema's missing-value codes are in the schema's unit, so they apply after a conversion. They apply to the
+ * file's cells too, except where such a cell converts to a value within the bounds: 99 months is an age.
+ */
+function restatedNumber(column: NumberColumn, entry: ColumnMapping): Restated<NumberColumn> {
+	const [least, largest] = column.bounds;
+	const isValue = (code: string) => {
+		const value = inSchemaUnit(numberIn(code) ?? Number.NaN, entry);
+		return changesUnit(entry) && value >= least && value <= largest;
+	};
+	const shared = (column.missingValues ?? []).filter((code) => !isValue(code));
+	const missingValues = [...shared, ...(entry.missingValues ?? [])];
+	const local = { ...column, missingValues, decimal: entry.decimal ?? column.decimal };
+	if (!changesUnit(entry)) return { local };
+	const missing = missingCodeValues(column);
+	const unreadable = isLenient(column) ? Number.NaN : Number.POSITIVE_INFINITY;
+	const convert = (code: number) => {
+		if (!Number.isFinite(code)) return code;
+		const value = inSchemaUnit(code, entry);
+		if (!Number.isFinite(Math.fround(value))) return unreadable;
+		return missing.has(value) ? Number.NaN : value;
+	};
+	return { local, convert };
+}
+
+function restatedLabel(label: Exclude<Label, { kind: "none" }>, entry: ColumnMapping): Restated<Label> {
+	if (label.kind === "number") {
+		const { local, convert } = restatedNumber({ ...ANY_NUMBER, ...label }, entry);
+		return { local: { ...label, missingValues: local.missingValues, decimal: local.decimal }, convert };
+	}
+	const { classes, otherwise } = label;
+	const codes = [
+		...listCodes(classes, entry),
+		...(entry.missingValues ?? []).map((text): LocalCode => [text, Number.NaN]),
+		...(otherwise === undefined ? [] : [[OTHER_CLASS, classes.indexOf(otherwise)] as const]),
+	];
+	const local = { ...label, classes: codes.map(([text]) => text), ...(otherwise && { otherwise: OTHER_CLASS }) };
+	return { local, convert: recoder(codes) };
+}
+
+/** A missing value (NaN) and an unlisted one (-1) are not indices, and stay as they are. */
+function recoder(codes: readonly LocalCode[]): Conversion {
+	return (index) => (index >= 0 ? codes[index]![1] : index);
+}

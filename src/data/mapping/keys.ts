@@ -1,0 +1,61 @@
+/**
+ * The keys of a mapping, which relates one organization's column names, units and codes to a shared schema. A mapping
+ * stays on its node: no schema, job or model contains it.
+ */
+import { z } from "zod";
+import { dateFormatSchema, decimalSchema, missingValuesSchema } from "../features/columnFormat.ts";
+import { normalizedText, normalText } from "../features/text.ts";
+
+const MAX_MAPPED_TEXT_LENGTH = 256;
+
+const text = normalizedText.pipe(z.string().max(MAX_MAPPED_TEXT_LENGTH));
+
+export const columnMappingShape = z.strictObject({
+	column: text.optional().describe("Name of the column in the file. The default is its name in the schema."),
+	values: z
+		.record(z.string().max(MAX_MAPPED_TEXT_LENGTH), text)
+		.optional()
+		.describe(
+			"For a category, class or yes-no column: each code in the file, and the schema's value for it. Several codes may share a value.",
+		),
+	factor: z
+		.number()
+		.refine((factor) => factor !== 0, "must not be 0")
+		.optional()
+		.describe("For a numeric column: the schema's value is the cell times `factor`, plus `offset`."),
+	offset: z.number().optional().describe("Added after the multiplication by `factor`."),
+	missingValues: missingValuesSchema
+		.optional()
+		.describe("Codes in the file that denote a missing value. They are matched before any conversion."),
+	decimal: decimalSchema.optional(),
+	dateFormat: dateFormatSchema.optional(),
+});
+export type ColumnMapping = z.infer<typeof columnMappingShape>;
+
+/**
+ * Entries by the schema's column names, and under `ignore` a list of the file's other columns. Only a list is special
+ * there, so a column may have that name.
+ */
+export const mappingShape = z.record(z.string(), z.union([text, z.array(text), columnMappingShape]));
+export type Mapping = z.infer<typeof mappingShape>;
+
+/** Returns the entries by the schema's column names, with plain renames in their long form. */
+export function entriesOf(mapping: Mapping): ReadonlyMap<string, ColumnMapping> {
+	return new Map(
+		Object.entries(mapping).flatMap(([name, given]) =>
+			Array.isArray(given)
+				? []
+				: [[normalText(name), typeof given === "string" ? { column: given } : given]],
+		),
+	);
+}
+
+export function ignoredBy({ ignore }: Mapping): readonly string[] {
+	return Array.isArray(ignore) ? ignore : [];
+}
+
+/** Builds the function from a column's name in the schema to its name in the file. */
+export function fileNamer(mapping: Mapping = {}): (name: string) => string {
+	const entries = entriesOf(mapping);
+	return (name) => entries.get(normalText(name))?.column ?? name;
+}
