@@ -1,4 +1,5 @@
 /** The generated parts of docs/reference/. Each page has a hand-written introduction, and markers around each part. */
+import { columnMappingShape } from "../../src/data/mapping/keys.ts";
 import type { z } from "zod";
 import { nodeConfigJsonSchema } from "../../node/config/schema.ts";
 import { methods } from "../../node/rpc/methods/index.ts";
@@ -59,6 +60,7 @@ export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
 	"docs/reference/error-codes.md": { codes: errorSections },
 	"docs/reference/file-keys.md": {
 		schema: keysOf(registeredSchemaShape),
+		mapping: keysOf(columnMappingShape),
 		rules: keysOf(rulesSchema),
 		release: keysOf(queryReleaseSchema),
 		tuning: keysOf(tuningSchema),
