@@ -3,17 +3,17 @@
 import { resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import { catalog } from "../../src/data/catalog.ts";
 import type { CodedRecords } from "../../src/data/dataset.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
-import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema.ts";
+import { fileSchema } from "../../src/data/mapping/fileSchema.ts";
+import type { Mapping } from "../../src/data/mapping/keys.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import { isLegacySplit } from "../../src/data/split/split.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { Passes } from "../../src/jobs/passes.ts";
 import { isRoundPasses } from "../../src/techniques/training/plan/opaque.ts";
-import { explainIssues, issueText } from "../../src/yaml/issues.ts";
 import type { CallContext } from "../api/call.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { DataService, Dataset, DatasetDetail } from "../api/data/datasets.ts";
@@ -25,6 +25,7 @@ import { type BudgetOverride, type Match, requireValidOverride } from "./account
 import { RecordIndex } from "./accounts/recordIndex.ts";
 import { dataAdded } from "./auditEntries.ts";
 import { detailOf, viewOf } from "./datasetViews.ts";
+import { mappingFrom, schemaFrom } from "./declarations.ts";
 import {
 	type ReadDataset,
 	readHeld,
@@ -54,6 +55,8 @@ interface NewDataset extends BudgetOverride, StatedFormats {
 	readonly name: string;
 	readonly path: string;
 	readonly description: string | Record<string, unknown>;
+	/** Maps the source's own names, units and codes to the schema (src/data/mapping). */
+	readonly mapping?: Record<string, unknown> | undefined;
 	/** Stream the dataset regardless of its size. */
 	readonly stream?: boolean | undefined;
 	readonly table?: string | undefined;
@@ -68,6 +71,9 @@ interface NewDataset extends BudgetOverride, StatedFormats {
 }
 
 type RemovalListener = (name: string, actor: string | undefined) => Promise<void>;
+
+/** The mapping is stored with the location that the first pass finds. */
+type DeclaredDataset = UnreadDataset & { readonly mapping: Mapping | undefined };
 
 interface Reading {
 	readonly unread: UnreadDataset;
@@ -161,12 +167,12 @@ export class Datasets implements DataService {
 	 */
 	async add(params: NewDataset, context?: CallContext): Promise<DatasetDetail> {
 		const { name } = params;
-		const unread = this.#unread(params);
+		const { mapping, ...unread } = this.#unread(params);
 		if (trainerOf(unread) !== undefined || "heldBy" in unread.description.features)
 			return this.#detail(await this.#register(await this.#readHeld(unread), params, context));
 		const reading: Reading = { unread, error: null };
 		this.#reading.set(name, reading);
-		const registered = this.#readTable(unread, params).then(async ({ summary, ...read }) => {
+		const registered = this.#readTable({ ...unread, mapping }, params).then(async ({ summary, ...read }) => {
 			if (params.accept !== true) requireLikely(unread.description, summary);
 			const added = await this.#register(read, params, context);
 			this.#summaries.set(name, summary);
@@ -205,8 +211,8 @@ export class Datasets implements DataService {
 		});
 	}
 
-	/** @throws AlthingError `data.exists`, `data.bad_description`, `data.unknown_description`, `data.bad_budget_choice` */
-	#unread(params: NewDataset): UnreadDataset {
+	/** @throws AlthingError `data.exists`, `data.bad_description`, `data.unknown_description`, `data.bad_mapping`, `data.bad_budget_choice` */
+	#unread(params: NewDataset): DeclaredDataset {
 		const { name, path, description, capacity, safeHarbor } = params;
 		if (this.#known.has(name) || this.#reading.get(name)?.error === null) {
 			throw new AlthingError(
@@ -215,13 +221,15 @@ export class Datasets implements DataService {
 			);
 		}
 		requireValidOverride(name, params, this.#latest);
-		const schema = describe(description);
-		const stated = overriding(formatsIn(schema), params);
+		const schema = schemaFrom(description);
+		const mapping = mappingFrom(params.mapping, schema);
+		const stated = overriding(formatsIn(fileSchema(schema, mapping)), params);
 		return {
 			name,
 			path: isAddress(path) ? path : resolve(path),
 			source: typeof description === "string" ? description : "inline",
 			description: sharedSchema(schema),
+			mapping,
 			...(Object.keys(stated).length === 0 ? {} : { stated }),
 			// A dataset that is added again keeps its split key, so its records keep their partition and budget.
 			splitKey: this.#removed.get(name)?.splitKey ?? randomBytes(32),
@@ -231,9 +239,12 @@ export class Datasets implements DataService {
 		};
 	}
 
-	async #readTable(unread: UnreadDataset, params: NewDataset): ReturnType<typeof readTable> {
+	async #readTable(
+		{ mapping, ...unread }: DeclaredDataset,
+		params: NewDataset,
+	): ReturnType<typeof readTable> {
 		return readTable(unread, {
-			location: locate({ ...params, path: unread.path }),
+			location: { ...locate({ ...params, path: unread.path }), ...(mapping && { mapping }) },
 			stream: params.stream ?? false,
 			streams: this.streams,
 			settings: this.#streaming,
@@ -480,21 +491,6 @@ function requireLikely(description: DatasetSchema, summary: DataSummary): void {
 /** Returns the storage key of a removed dataset. It is not a valid dataset name. */
 function keyName(name: string): string {
 	return `removed/${name}`;
-}
-
-function describe(given: string | Record<string, unknown>): DatasetSchema {
-	if (typeof given === "string") {
-		const entry = catalog.get(given);
-		if (entry !== undefined) return entry.description;
-		throw new AlthingError(
-			"data.unknown_description",
-			`There is no built-in schema "${given}". Choose one of ${[...catalog.keys()].join(", ")}, or provide your own schema.`,
-		);
-	}
-	const parsed = registeredSchemaShape.safeParse(given);
-	if (parsed.success) return parsed.data;
-	const problems = explainIssues(registeredSchemaShape, given, parsed.error).map((issue) => issueText(issue));
-	throw new AlthingError("data.bad_description", `The schema is not valid. ${problems.join("; ")}`);
 }
 
 function noTrainers(): never {

@@ -26,7 +26,10 @@ export function schemaFrom(given: string | Record<string, unknown>): DatasetSche
 }
 
 /** @throws AlthingError `data.bad_mapping` */
-export function mappingFrom(given: Record<string, unknown> | undefined, schema: DatasetSchema): Mapping | undefined {
+export function mappingFrom(
+	given: Record<string, unknown> | undefined,
+	schema: DatasetSchema,
+): Mapping | undefined {
 	if (given === undefined) return undefined;
 	if ("heldBy" in schema.features)
 		throw new AlthingError(

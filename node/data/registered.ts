@@ -1,10 +1,10 @@
 /** The stored form of a registered dataset, and the identifiers of its split and budget account. */
 
-import { fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
 import { z } from "zod";
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { statedFormatsSchema } from "../../src/data/features/columnFormat.ts";
+import { fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import type { SplitKind } from "../../src/data/split/split.ts";
 import { locationSchema, type StreamedLocation } from "./sources/location.ts";

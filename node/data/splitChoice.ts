@@ -27,7 +27,8 @@ export function nextSplit(
 	added: Declared & { readonly isMapped?: boolean },
 ): SplitKind {
 	if (added.description.person !== undefined) return "person";
-	if (earlier !== undefined && !added.isMapped && splitOf(earlier) === scaledSplit(added.description)) return "scaled";
+	if (earlier !== undefined && !added.isMapped && splitOf(earlier) === scaledSplit(added.description))
+		return "scaled";
 	return earlier !== undefined && splitKind(earlier) === "raw" ? "raw" : newSplit(added);
 }
 

@@ -1,5 +1,5 @@
 /** The generated parts of docs/reference/. Each page has a hand-written introduction, and markers around each part. */
-import { columnMappingShape } from "../../src/data/mapping/keys.ts";
+
 import type { z } from "zod";
 import { nodeConfigJsonSchema } from "../../node/config/schema.ts";
 import { methods } from "../../node/rpc/methods/index.ts";
@@ -7,6 +7,7 @@ import { rulesSchema } from "../../protocols/federation/charter/rules.ts";
 import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import { CONTROLS } from "../../src/compliance/catalogs/catalog.ts";
 import { CHECKS, type CheckId } from "../../src/compliance/checks/allChecks.ts";
+import { columnMappingShape } from "../../src/data/mapping/keys.ts";
 import { registeredSchemaShape } from "../../src/data/schema.ts";
 import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
 import { tuningSchema } from "../../src/techniques/training/tuning.ts";

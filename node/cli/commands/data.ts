@@ -1,8 +1,10 @@
 /** `althing data`: registers, inspects and removes datasets. */
+
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
 import { parseInteger, sheetOption } from "../common/arguments.ts";
+import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, printable, table } from "../common/text.ts";
 import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
@@ -16,6 +18,7 @@ export function registerData(program: Command, bind: Bind): void {
 		FormatFlags & {
 			description: string;
 			person?: string;
+			mapping?: string;
 			stream?: true;
 			table?: string;
 			credentials?: string;
@@ -36,6 +39,7 @@ export function registerData(program: Command, bind: Bind): void {
 				"schema of the columns: a catalog name or a YAML file",
 			)
 			.option("--person <column>", "column that identifies persons, as `person` in the schema does")
+			.option("--mapping <file>", "YAML file that maps your column names, units and codes to the schema")
 			.option(
 				"--stream",
 				"stream the data instead of loading it into memory; large files without a person column are always streamed",
@@ -65,6 +69,8 @@ export function registerData(program: Command, bind: Bind): void {
 		async ({ client, out }, [name = "", path = ""], options) => {
 			const { addDataset, namedSchema } = await import("../data/addDataset.ts");
 			const description = await namedSchema(options.description, options.person);
+			const { mappingParam } = await import("../data/mappingFile.ts");
+			const mapped = await mappingParam(options.mapping, description);
 			const node = await client();
 			const stream = options.stream ?? false;
 			const isAddress = /^[a-z][a-z0-9]*:\/\//.test(path);
@@ -80,12 +86,12 @@ export function registerData(program: Command, bind: Bind): void {
 				...(options.budgetOf === undefined ? {} : { budgetOf: options.budgetOf }),
 				...(options.reason === undefined ? {} : { reason: options.reason }),
 			};
-			const added = await addDataset(node, { name, ...where, description, stream }, () =>
+			const added = await addDataset(node, { name, ...where, ...mapped, description, stream }, () =>
 				out.note(`Scanning all of ${path} once. The node continues if you interrupt this command.`),
 			);
 			for (const warning of added.warnings ?? []) out.note(`warning: ${warning}`);
 			if (options.publish) await publishAdded(node, name, out);
-			out.result(added, datasetText);
+			await printDataset(added, out);
 		},
 	);
 
@@ -165,7 +171,7 @@ export function registerData(program: Command, bind: Bind): void {
 	});
 
 	bind(data.command("show <name>").description("show a dataset"), async ({ client, out }, [name = ""]) => {
-		out.result(await (await client()).call("data.show", { name }), datasetText);
+		await printDataset(await (await client()).call("data.show", { name }), out);
 	});
 
 	registerPublishing(data, bind);
@@ -187,7 +193,12 @@ function hasRowCounts({ rows, persons }: Dataset): boolean {
 	return rows !== persons;
 }
 
-function datasetText(set: DatasetDetail): string {
+async function printDataset(set: DatasetDetail, out: Output): Promise<void> {
+	const mapping = set.mapping && (await import("../data/mappingText.ts")).mappingText(set.mapping);
+	out.result(set, () => datasetText(set, mapping));
+}
+
+function datasetText(set: DatasetDetail, mapping: string | undefined): string {
 	const columns = table(
 		["COLUMN", "KIND"],
 		set.columns.map((column) => [column.name, column.kind]),
@@ -210,6 +221,7 @@ function datasetText(set: DatasetDetail): string {
 					["test persons", set.heldOutPersons],
 				] as const)),
 		["read", set.streamed ? "streamed" : "in memory"],
+		...(set.mapped ? ([["mapping", "local"]] as const) : []),
 		...(set.safeHarbor ? ([["de-identified", "under HIPAA Safe Harbor"]] as const) : []),
 		["features", set.features],
 		["classes", set.classes],
@@ -219,6 +231,7 @@ function datasetText(set: DatasetDetail): string {
 	return [
 		about,
 		set.summary === undefined ? columns : summaryText(set.summary),
+		...(mapping === undefined ? [] : [mapping]),
 		...(set.formats === undefined ? [] : [formatsText(set.formats)]),
 	].join("\n\n");
 }

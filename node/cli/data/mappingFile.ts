@@ -12,7 +12,8 @@ import { readInput } from "../common/inputFile.ts";
  * @throws AlthingError `usage.unreadable_file`, `data.bad_mapping`
  */
 export async function readMappingFile(path: string, schema: DatasetSchema): Promise<Mapping> {
-	return readYaml(await readInput(path), mappingShapeFor(schema), { file: path, code: "data.bad_mapping" }).data;
+	return readYaml(await readInput(path), mappingShapeFor(schema), { file: path, code: "data.bad_mapping" })
+		.data;
 }
 
 /**

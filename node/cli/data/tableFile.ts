@@ -1,7 +1,8 @@
 /** Opens a file of records that is not registered. */
-import type { Mapping } from "../../../src/data/mapping/keys.ts";
+
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { examined, openLocation } from "../../data/sources/openLocation.ts";
 
@@ -28,7 +29,11 @@ export async function tableOpener(
 	{ sheet, stated, mapping, warn }: RowsOptions,
 ): Promise<() => Promise<RecordSource>> {
 	const settings = { ...READING, copiesFolder: folder };
-	const { location, warnings } = await examined({ kind: "file", path, sheet, stated, mapping }, description, settings);
+	const { location, warnings } = await examined(
+		{ kind: "file", path, sheet, stated, mapping },
+		description,
+		settings,
+	);
 	for (const warning of warnings) warn?.(warning);
 	return () => openLocation(location, description, settings);
 }

@@ -174,7 +174,13 @@ export class RecordIndex {
 		// A copied or restored file has a different modification time, so compare its content instead.
 		const source =
 			"path" in location
-				? ({ kind: "file", path: location.path, decimal, sheet: sheet?.name, mapping: location.mapping } as const)
+				? ({
+						kind: "file",
+						path: location.path,
+						decimal,
+						sheet: sheet?.name,
+						mapping: location.mapping,
+					} as const)
 				: location;
 		// The raw code of a cell such as `inf` depends on whether its column is read as numbers or as texts.
 		const known = {

@@ -1,10 +1,11 @@
 /** The stored location of a dataset, and the check that a file has not changed since registration. */
-import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
-import { type Mapping, mappingShape } from "../../../src/data/mapping/keys.ts";
+
 import { stat } from "node:fs/promises";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { decidedFormatsSchema, type StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
+import { type Mapping, mappingShape } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed } from "../../../src/data/split/split.ts";
 import { fileKind } from "../files/fileKind.ts";

@@ -1,10 +1,10 @@
 /** Opens a dataset's location with the reader for its kind: a local file, a Postgres table or a remote object. */
 
-import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
-import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSource, type RegisteredSplit } from "../../../src/data/derivation/cohortSource.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
+import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
 import {
 	recognized,
@@ -37,7 +37,8 @@ export async function openLocation(
 			split,
 		);
 	}
-	const found = location.kind === "file" ? (await examined(location, description, settings)).location : location;
+	const found =
+		location.kind === "file" ? (await examined(location, description, settings)).location : location;
 	const open = (schema: DatasetSchema) => openReader(found, schema, settings, options);
 	return found.mapping === undefined ? open(description) : mappedSource(description, found.mapping, open);
 }

@@ -2,7 +2,7 @@
  * The registration pass over a dataset. It detects the format, validates every record and counts the
  * train/test split.
  */
-import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
+
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -10,6 +10,7 @@ import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { caseless } from "../../../src/data/features/text.ts";
+import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { PersonSurvey } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isLegacySplit, splitterOf } from "../../../src/data/split/split.ts";

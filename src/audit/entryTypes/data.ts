@@ -24,6 +24,8 @@ export const dataEntries = {
 			safeHarbor: z.boolean(),
 			/** The registration time, if the dataset predates the log. */
 			since: label.optional(),
+			/** Present if the source is read through a local mapping, which is not logged. */
+			mapped: z.literal(true).optional(),
 		})
 		.describe("A dataset was registered."),
 	"data.budget_assigned": z

@@ -7,14 +7,7 @@ import type { FeatureColumn } from "../features/featureColumns.ts";
 import { idColumnsOf } from "../features/keyColumns.ts";
 import { normalText } from "../features/text.ts";
 import type { DatasetSchema } from "../schema.ts";
-import {
-	type ColumnMapping,
-	entriesOf,
-	fileNamer,
-	ignoredBy,
-	type Mapping,
-	mappingShape,
-} from "./keys.ts";
+import { type ColumnMapping, entriesOf, fileNamer, ignoredBy, type Mapping, mappingShape } from "./keys.ts";
 import { yesNoTarget } from "./localCodes.ts";
 
 interface Problem {

@@ -76,7 +76,10 @@ function restatedColumn(column: FeatureColumn, entry: ColumnMapping): Restated<F
 	if (entry.values === undefined) return { local: { ...column, missingValues } };
 	if (column.kind === "yes-no") return { local: { ...column, missingValues, ...localWords(column, entry) } };
 	const codes = listCodes(column.values, entry);
-	return { local: { ...column, missingValues, values: codes.map(([text]) => text) }, convert: recoder(codes) };
+	return {
+		local: { ...column, missingValues, values: codes.map(([text]) => text) },
+		convert: recoder(codes),
+	};
 }
 
 /**
@@ -115,7 +118,11 @@ function restatedLabel(label: Exclude<Label, { kind: "none" }>, entry: ColumnMap
 		...(entry.missingValues ?? []).map((text): LocalCode => [text, Number.NaN]),
 		...(otherwise === undefined ? [] : [[OTHER_CLASS, classes.indexOf(otherwise)] as const]),
 	];
-	const local = { ...label, classes: codes.map(([text]) => text), ...(otherwise && { otherwise: OTHER_CLASS }) };
+	const local = {
+		...label,
+		classes: codes.map(([text]) => text),
+		...(otherwise && { otherwise: OTHER_CLASS }),
+	};
 	return { local, convert: recoder(codes) };
 }
 

@@ -8,7 +8,10 @@ import { normalizedText, normalText } from "../features/text.ts";
 
 const MAX_MAPPED_TEXT_LENGTH = 256;
 
-const text = normalizedText.pipe(z.string().max(MAX_MAPPED_TEXT_LENGTH));
+const text = normalizedText.refine(
+	({ length }) => length <= MAX_MAPPED_TEXT_LENGTH,
+	`must have at most ${MAX_MAPPED_TEXT_LENGTH} characters`,
+);
 
 export const columnMappingShape = z.strictObject({
 	column: text.optional().describe("Name of the column in the file. The default is its name in the schema."),
@@ -43,9 +46,7 @@ export type Mapping = z.infer<typeof mappingShape>;
 export function entriesOf(mapping: Mapping): ReadonlyMap<string, ColumnMapping> {
 	return new Map(
 		Object.entries(mapping).flatMap(([name, given]) =>
-			Array.isArray(given)
-				? []
-				: [[normalText(name), typeof given === "string" ? { column: given } : given]],
+			Array.isArray(given) ? [] : [[normalText(name), typeof given === "string" ? { column: given } : given]],
 		),
 	);
 }

@@ -21,7 +21,10 @@ export function yesNoTarget(column: YesNoColumn): (text: string) => number | und
 }
 
 /** Returns the texts of a list that a mapping neither translates nor declares missing. */
-export function unclaimed(texts: readonly string[], { values = {}, missingValues = [] }: ColumnMapping): string[] {
+export function unclaimed(
+	texts: readonly string[],
+	{ values = {}, missingValues = [] }: ColumnMapping,
+): string[] {
 	const claimed = new Set([...Object.keys(values), ...missingValues].map(categoryIndex(texts)));
 	return texts.filter((_, index) => !claimed.has(index));
 }
@@ -51,6 +54,9 @@ export function localWords(column: YesNoColumn, entry: ColumnMapping): { yes: st
 	return { yes: words(1, yes), no: words(0, no) };
 }
 
-function translated({ values = {} }: ColumnMapping, codeOf: (target: string) => number | undefined): LocalCode[] {
+function translated(
+	{ values = {} }: ColumnMapping,
+	codeOf: (target: string) => number | undefined,
+): LocalCode[] {
 	return Object.entries(values).map(([text, target]) => [normalText(text), codeOf(target) ?? -1]);
 }

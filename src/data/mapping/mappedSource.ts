@@ -74,6 +74,7 @@ function converted(
 }
 
 function withMappingAdvice({ code, message, facts }: AlthingError): AlthingError {
-	const advice = "The file was read through a mapping, so check the mapping's column names and its `ignore` list first.";
+	const advice =
+		"The file was read through a mapping, so check the mapping's column names and its `ignore` list first.";
 	return new AlthingError(code, `${message} ${advice}`, facts);
 }

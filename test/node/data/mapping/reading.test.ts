@@ -26,7 +26,12 @@ const parsed = (text: string, schema = SCHEMA) =>
 /** Reads a pass. A lazy one decodes each row twice. */
 async function codesIn(location: Location, schema: DatasetSchema, lazy = false) {
 	const source = await openLocation(location, schema, SETTINGS);
-	const read = { features: [] as number[], labels: [] as number[], keys: [] as string[], persons: [] as number[] };
+	const read = {
+		features: [] as number[],
+		labels: [] as number[],
+		keys: [] as string[],
+		persons: [] as number[],
+	};
 	try {
 		for await (const chunk of source.chunks(undefined, { lazy })) {
 			for (let row = 0; row < chunk.rows; row++) {
@@ -65,7 +70,11 @@ async function expectVisits(given: Location): Promise<void> {
 const FORMATS: Record<string, (rows: Rows) => string | Promise<string>> = {
 	"CSV below a title": (rows) => saved(`Export\n\n${csvOf(rows)}`),
 	JSON: ([header, ...rows]) =>
-		saved(rows.map((row) => JSON.stringify(Object.fromEntries(row.map((cell, i) => [header![i], cell])))).join("\n")),
+		saved(
+			rows
+				.map((row) => JSON.stringify(Object.fromEntries(row.map((cell, i) => [header![i], cell]))))
+				.join("\n"),
+		),
 	async Parquet(rows) {
 		const csv = saved(csvOf(rows));
 		const instance = await DuckDBInstance.create();
@@ -89,16 +98,22 @@ describe.each(Object.entries(CLINICS))("the %s file has the shared codes", (_, {
 		const credentialsFile = join(folder, "reader.yaml");
 		writeFileSync(credentialsFile, "user: reader\npassword: p\n", { mode: 0o600 });
 		const table = { host: "127.0.0.1", port: server.port, database: "d", schema: "public", table: "t" };
-		await expectVisits({ kind: "postgres", ...table, credentialsFile, mapping }).finally(() => server.close());
+		await expectVisits({ kind: "postgres", ...table, credentialsFile, mapping }).finally(() =>
+			server.close(),
+		);
 	});
 });
 
 it("finds a workbook's sheet and header by the file's names", { tags: "slow" }, async () => {
 	const schema = schemaOf({ months: NUMBER, south: { kind: "category", values: ["north", "south"] } });
-	const text = "months: {column: age, factor: 12}\nsouth: {column: ward, values: {Süd: south}}\nignore: [dose, smokes, born]";
+	const text =
+		"months: {column: age, factor: 12}\nsouth: {column: ward, values: {Süd: south}}\nignore: [dose, smokes, born]";
 	const plain = await codesIn({ ...unread(fixture("visits.xlsx")), mapping: parsed(text, schema) }, schema);
 	expect(plain.features).toEqual([648, 1, 732, -1, 564, -1, 840, 1]);
-	const among = await codesIn({ ...unread(fixture("with-codebook.xlsx")), mapping: parsed(text, schema) }, schema);
+	const among = await codesIn(
+		{ ...unread(fixture("with-codebook.xlsx")), mapping: parsed(text, schema) },
+		schema,
+	);
 	expect(among.features).toEqual(plain.features);
 });
 
@@ -106,7 +121,7 @@ it("selects a cohort and derives columns from the converted values", async () =>
 	const { rows, mapping } = CLINICS.german;
 	const keys = {
 		where: "sex = 'F' and height >= 115",
-		derive: { warm: { expression: "fever >= 37" } },
+		derive: [{ name: "warm", expression: "fever >= 37" }],
 		features: ["height", "warm"],
 	};
 	const read = await codesIn(mappedFile(csvOf(rows), mapping), effectiveSchema(SCHEMA, keys, "statistics"));
@@ -174,26 +189,31 @@ it.each([
 	],
 ])("converts the label %j", async (label, entry, labels) => {
 	const schema = schemaOf({ x: NUMBER }, { label: { ...label, column: "y" } });
-	expect((await codesIn(mappedFile("x,Y\n0,1\n0,2\n0,9", `y: ${entry}`, schema), schema)).labels).toEqual(labels);
+	expect((await codesIn(mappedFile("x,Y\n0,1\n0,2\n0,9", `y: ${entry}`, schema), schema)).labels).toEqual(
+		labels,
+	);
 });
 
 it("reads a file without a header in the schema's order, or by position", async () => {
 	const schema = schemaOf({ a: NUMBER, b: NUMBER }, { columnOrder: ["a", "b"] });
-	const read = async (mapping: string) => (await codesIn(mappedFile("5,7\n6,8", mapping, schema), schema)).features;
+	const read = async (mapping: string) =>
+		(await codesIn(mappedFile("5,7\n6,8", mapping, schema), schema)).features;
 	expect(await read("a: {column: A1, factor: 2}")).toEqual([10, 7, 12, 8]);
 	expect(await read("a: V2\nb: V1")).toEqual([7, 5, 8, 6]);
 });
 
 it("names the file's column if the file lacks it", async () => {
 	const { rows, mapping } = CLINICS.german;
-	await expect(codesIn(mappedFile(csvOf(rows), mapping.replace("Datum", "Tag")), SCHEMA)).rejects.toMatchObject(
+	await expect(
+		codesIn(mappedFile(csvOf(rows), mapping.replace("Datum", "Tag")), SCHEMA),
+	).rejects.toMatchObject(
 		refusal("data.wrong_columns", /"Tag" is missing; "Datum" is not in.*check the mapping/),
 	);
 });
 
 describe("a mapping file", () => {
 	it.each([
-		["heigth: H", /2:1: heigth: is not a column of schema "visits".*height/],
+		["heigth: H", /2:\d+: heigth: is not a column of schema "visits".*height/],
 		["sex: {values: {F: w}}", /2:\d+: sex.values.F: "w" is not among the schema's values: F, M/],
 		["smoker: {values: {j: ja}}", /"ja" is not among the schema's values: yes, no/],
 		["ill: {values: {1: maybe}}", /"maybe" is not among/],

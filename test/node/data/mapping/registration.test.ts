@@ -52,9 +52,9 @@ const as = (role: "admin" | "data_scientist"): CallContext => ({
 it("keeps the budget and every record's side when the mapping changes", { tags: "slow" }, async () => {
 	const path = visits(1);
 	const forgotten = { ...MAPPING, dose: "Dosis" };
-	await expect(datasets.add({ name: "a", path, description: SCHEMA, mapping: forgotten })).rejects.toMatchObject(
-		refusal("data.unlikely_values", /"dose" are outside/),
-	);
+	await expect(
+		datasets.add({ name: "a", path, description: SCHEMA, mapping: forgotten }),
+	).rejects.toMatchObject(refusal("data.unlikely_values", /"dose" are outside/));
 	await datasets.add({ name: "a", path, description: SCHEMA, mapping: MAPPING });
 	const doubled = { ...MAPPING, dose: { column: "Dosis", factor: 2000 } };
 	await datasets.add({ name: "b", path, description: SCHEMA, mapping: doubled });
@@ -116,7 +116,9 @@ it("ends the split of release 0.1, which hashes converted values", () => {
 it("refuses an invalid mapping, and one for a trainer's records", async () => {
 	const add = (path: string, description: Record<string, unknown>) =>
 		datasets.add({ name: "bad", path, description, mapping: { dosis: "Dosis" } });
-	await expect(add("/absent.csv", SCHEMA)).rejects.toMatchObject(refusal("data.bad_mapping", /dosis: is not a column/));
+	await expect(add("/absent.csv", SCHEMA)).rejects.toMatchObject(
+		refusal("data.bad_mapping", /dosis: is not a column/),
+	);
 	await expect(add("trainer://t", { ...SCHEMA, features: { heldBy: "trainer" } })).rejects.toMatchObject(
 		refusal("data.bad_mapping", /trainer/),
 	);
