@@ -3,7 +3,7 @@
  * knows about mappings, and mappedSource.ts converts the codes that they yield.
  */
 import { columnsNamed, statesOrder } from "../columnOrder.ts";
-import { ANY_NUMBER, missingCodeValues } from "../features/cellCodes.ts";
+import { ANY_NUMBER, missingCodeValues, type ReadColumn } from "../features/cellCodes.ts";
 import { type FeatureColumn, isLenient } from "../features/featureColumns.ts";
 import { keyColumnsOf } from "../features/keyColumns.ts";
 import { numberIn } from "../features/numberTexts.ts";
@@ -68,7 +68,7 @@ export function restated(schema: DatasetSchema, mapping: Mapping) {
 	return { local, features: columns.map(({ convert }) => convert), label: label.convert };
 }
 
-function restatedColumn(column: FeatureColumn, entry: ColumnMapping): Restated<FeatureColumn> {
+function restatedColumn(column: ReadColumn, entry: ColumnMapping): Restated<ReadColumn> {
 	if (column.kind === "number") return restatedNumber(column, entry);
 	const missingValues = [...unclaimed(column.missingValues ?? [], entry), ...(entry.missingValues ?? [])];
 	if (column.kind === "date")
@@ -76,9 +76,11 @@ function restatedColumn(column: FeatureColumn, entry: ColumnMapping): Restated<F
 	if (entry.values === undefined) return { local: { ...column, missingValues } };
 	if (column.kind === "yes-no") return { local: { ...column, missingValues, ...localWords(column, entry) } };
 	const codes = listCodes(column.values, entry);
+	// A class label with `otherwise` is read like this when a model takes it as an input.
+	const other = column.otherCode === undefined ? {} : { otherCode: codes.length };
 	return {
-		local: { ...column, missingValues, values: codes.map(([text]) => text) },
-		convert: recoder(codes),
+		local: { ...column, missingValues, values: codes.map(([text]) => text), ...other },
+		convert: recoder([...codes, [OTHER_CLASS, column.otherCode ?? -1]]),
 	};
 }
 
