@@ -3,14 +3,13 @@
  * records.
  */
 import type { Command } from "commander";
-import { sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
-import { formatOption } from "../data/formatOptions.ts";
+import { withInputOptions } from "../data/formatOptions.ts";
 import type { FileOptions } from "../models/predictions.ts";
 
 export function registerPredict(model: Command, bind: Bind): void {
 	bind<FileOptions & { personal?: boolean }>(
-		withFileOptions(
+		withInputOptions(
 			model
 				.command("predict <job> <file>")
 				.description("run a job's latest model on a data file (with or without labels) or on JSON records")
@@ -23,7 +22,7 @@ export function registerPredict(model: Command, bind: Bind): void {
 	);
 
 	bind<FileOptions & { derived?: boolean }>(
-		withFileOptions(
+		withInputOptions(
 			model
 				.command("inputs <job> <file>")
 				.description("print a file's records as JSON Lines, normalized for the job's exported model")
@@ -34,12 +33,4 @@ export function registerPredict(model: Command, bind: Bind): void {
 			await printInputs({ node: await client(), out, job, file, options }, derived);
 		},
 	);
-}
-
-function withFileOptions(command: Command): Command {
-	return command
-		.addOption(formatOption("decimal"))
-		.addOption(formatOption("dateFormat"))
-		.addOption(formatOption("missingValues"))
-		.addOption(sheetOption());
 }

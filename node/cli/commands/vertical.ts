@@ -1,10 +1,10 @@
 /** `althing vertical`: inference with boosted trees from vertical federated learning. */
 import type { Command } from "commander";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { parseInteger, sheetOption } from "../common/arguments.ts";
+import { parseInteger } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { figure, table } from "../common/text.ts";
-import { type FormatFlags, formatOption } from "../data/formatOptions.ts";
+import { type InputFlags, withInputOptions } from "../data/formatOptions.ts";
 
 const EXAMPLES = `
 Each organization scores its own columns. Anyone who receives all the scores can then predict.
@@ -19,26 +19,25 @@ export function registerVertical(program: Command, bind: Bind): void {
 		.description("predict with boosted trees from vertical federated learning")
 		.addHelpText("after", EXAMPLES);
 
-	bind<FormatFlags & { part: number; sheet?: string }>(
-		vertical
-			.command("score <job> <file>")
-			.description("print each record's key and exact score from one organization's trees, as JSON")
-			.requiredOption(
-				"--part <number>",
-				"part whose columns the file contains, as numbered by `job show`",
-				parseInteger,
-			)
-			.addOption(formatOption("decimal"))
-			.addOption(formatOption("dateFormat"))
-			.addOption(formatOption("missingValues"))
-			.addOption(sheetOption()),
+	bind<InputFlags & { part: number; sheet?: string }>(
+		withInputOptions(
+			vertical
+				.command("score <job> <file>")
+				.description("print each record's key and exact score from one organization's trees, as JSON")
+				.requiredOption(
+					"--part <number>",
+					"part whose columns the file contains, as numbered by `job show`",
+					parseInteger,
+				),
+		),
 		async ({ client, out }, [job = "", file = ""], { part, sheet, ...flags }) => {
 			const { predictionFormats } = await import("../models/predictionFormats.ts");
 			const { scoreFile } = await import("../models/verticalScores.ts");
 			const node = await client();
 			const detail = await node.call("job.show", { job });
-			const formatsOf = (schema: DatasetSchema) => predictionFormats(node, { job, schema }, file, flags);
 			const warn = (warning: string) => out.note(`warning: ${warning}`);
+			const formatsOf = (schema: DatasetSchema) =>
+				predictionFormats(node, { job, schema }, file, flags, warn);
 			out.line(await scoreFile(detail, part, file, { sheet, formatsOf, warn }), JSON.stringify);
 		},
 	);

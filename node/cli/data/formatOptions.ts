@@ -1,13 +1,20 @@
 /** The cell format flags, shared by every command that reads a data file. */
-import { Option } from "commander";
+
+import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { sheetOption } from "../common/arguments.ts";
 
 /** The values of each flag as typed, such as `comma` or `weight=comma`. */
 export interface FormatFlags {
 	readonly decimal?: readonly string[] | undefined;
 	readonly dateFormat?: readonly string[] | undefined;
 	readonly missingValues?: readonly string[] | undefined;
+}
+
+/** The flags for a model's input file. `mapping` is a path, or false for `--no-mapping`. */
+export interface InputFlags extends FormatFlags {
+	readonly mapping?: string | false | undefined;
 }
 
 const FLAGS = {
@@ -22,6 +29,17 @@ export function formatOption(key: keyof FormatFlags): Option {
 	return new Option(`${flag} <${value}>`, `${about}; for all columns or one; repeatable`).argParser(
 		(text: string, before: readonly string[] = []) => [...before, text],
 	);
+}
+
+/** Adds the options for {@link InputFlags} and `--sheet`. */
+export function withInputOptions(command: Command): Command {
+	return command
+		.addOption(formatOption("decimal"))
+		.addOption(formatOption("dateFormat"))
+		.addOption(formatOption("missingValues"))
+		.addOption(sheetOption())
+		.option("--mapping <file>", "mapping of the file to the schema (default: that of the job's dataset)")
+		.option("--no-mapping", "the file already has the schema's names, units and codes");
 }
 
 /**

@@ -50,12 +50,17 @@ function derivationWarnings(schema: DatasetSchema, format: ModelFormat, job: str
 
 /** An export is identical at every organization, so it cannot reflect one organization's file formats. */
 async function localFormatWarnings(node: RpcClient, job: string): Promise<string[]> {
-	const { formats, stated } = (await datasetOf(node, job)) ?? {};
+	const { formats, stated, mapped } = (await datasetOf(node, job)) ?? {};
+	const advice = `Convert such a file first: althing model inputs ${job.slice(0, 12)} FILE`;
+	if (mapped)
+		return [
+			`The export takes the schema's names, units and codes, not those of this organization's file. ${advice}`,
+		];
 	const known = formats ?? [stated ?? {}, ...Object.values(stated?.formats ?? {})];
 	if (!known.some(({ decimal, missingValues = [] }) => decimal === "comma" || missingValues.length > 0))
 		return [];
 	return [
-		`The export does not know the decimal commas or missing-value codes of this organization's file. Convert such a file first: althing model inputs ${job.slice(0, 12)} FILE`,
+		`The export does not know the decimal commas or missing-value codes of this organization's file. ${advice}`,
 	];
 }
 

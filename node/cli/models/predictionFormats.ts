@@ -1,43 +1,75 @@
-/** Determines the cell formats of a prediction input file, which need not be registered. */
+/** Determines the mapping and the cell formats of a prediction input file, which need not be registered. */
 import { resolve } from "node:path";
-import { hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { ColumnFormat, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { overriding } from "../../../src/data/formats/statedFormats.ts";
+import { fileNamer, type Mapping, mappingShape } from "../../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { isSameShape } from "../../../src/jobs/keys/describedRecords.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { type FormatFlags, statedByFlags } from "../data/formatOptions.ts";
+import { type InputFlags, statedByFlags } from "../data/formatOptions.ts";
+import { readMappingFile } from "../data/mappingFile.ts";
+import type { RowsOptions } from "../data/tableFile.ts";
 
 /**
- * Returns the formats from the flags, falling back to those stated when the job's dataset was registered.
- * Detected formats apply only to the registered file itself.
+ * Returns the mapping and the formats from the flags, falling back to those with which the job's dataset was
+ * registered. Detected formats apply only to the registered file itself.
  * @param schema the model's schema
+ * @param warn receives a notice if the dataset's mapping is applied to another file
+ * @throws AlthingError `usage.invalid`, or as `readMappingFile`
  */
 export async function predictionFormats(
 	node: RpcClient,
 	{ job, schema }: { readonly job: string; readonly schema: DatasetSchema },
 	path: string,
-	flags: FormatFlags,
-): Promise<StatedFormats> {
+	flags: InputFlags,
+	warn: (warning: string) => void,
+): Promise<Pick<RowsOptions, "stated" | "mapping">> {
 	const given = await statedByFlags(flags);
+	const registered = registeredSchemaOf(schema);
+	if (typeof flags.mapping === "string")
+		return { stated: given, mapping: await readMappingFile(flags.mapping, registered) };
 	const dataset = await datasetOf(node, job);
-	if (
-		dataset === undefined ||
-		!isSameShape(datasetSchemaShape.parse(dataset.records), registeredSchemaOf(schema))
-	)
-		return given;
+	if (dataset === undefined || !isSameShape(datasetSchemaShape.parse(dataset.records), registered))
+		return { stated: given };
+	// The formats of a mapped dataset describe files in the organization's own terms.
+	if (dataset.mapped && flags.mapping === false) return { stated: given };
+	const mapping = mappingOf(dataset);
+	const isRegistered = dataset.path === resolve(path);
+	if (mapping !== undefined && !isRegistered)
+		warn(
+			`The file is read through the mapping of dataset ${dataset.name}. If it already has the schema's names, units and codes, pass --no-mapping.`,
+		);
+	return { stated: overriding(registeredFormats(dataset, schema, isRegistered, mapping), given), mapping };
+}
+
+/** Without the mapping, a file in other units but with the schema's names would be misread in silence. */
+function mappingOf({ name, mapped, mapping }: DatasetDetail): Mapping | undefined {
+	if (!mapped) return undefined;
+	if (mapping !== undefined) return mappingShape.parse(mapping);
+	throw new AlthingError(
+		"usage.invalid",
+		`Dataset ${name} has a mapping, which only the operator can read. Pass --mapping FILE, or --no-mapping if your file has the schema's names, units and codes.`,
+	);
+}
+
+function registeredFormats(
+	dataset: DatasetDetail,
+	schema: DatasetSchema,
+	isRegistered: boolean,
+	mapping: Mapping | undefined,
+): StatedFormats {
 	const { formats: stated = {}, ...common } = dataset.stated ?? {};
-	const found = dataset.path === resolve(path) ? dataset.formats : undefined;
+	const found = isRegistered ? dataset.formats : undefined;
 	const columns: [string, ColumnFormat][] =
 		found?.map(({ column, ...format }) => [column, format]) ?? Object.entries(stated);
-	const label = schema.label.kind === "none" ? undefined : caseless(schema.label.column);
+	const label = schema.label.kind === "none" ? undefined : caseless(fileNamer(mapping)(schema.label.column));
 	// A derived feature may read the label's column. `withRows` drops the formats that such a model does not need.
 	const isRead = (column: string) => schema.derivation !== undefined || caseless(column) !== label;
-	const formats = Object.fromEntries(columns.filter(([column]) => isRead(column)));
-	return overriding({ ...common, formats }, given);
+	return { ...common, formats: Object.fromEntries(columns.filter(([column]) => isRead(column))) };
 }
 
 /** Returns the job's dataset, or undefined if this node has the model but not the dataset. */

@@ -9,7 +9,7 @@ import { codesOf, inputCodesOf } from "../../models/rows.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { jsonText, type Output } from "../common/output.ts";
 import { figure, printable } from "../common/text.ts";
-import type { FormatFlags } from "../data/formatOptions.ts";
+import type { InputFlags } from "../data/formatOptions.ts";
 import { predictionFormats } from "./predictionFormats.ts";
 import { type CheckedRows, withRows } from "./rowsFile.ts";
 
@@ -21,7 +21,7 @@ const CELL_BYTES = 25;
 /** The width of a number with seven significant digits, such as `0.000001234567`. */
 const NUMBER_WIDTH = 14;
 
-export type FileOptions = FormatFlags & { readonly sheet?: string };
+export type FileOptions = InputFlags & { readonly sheet?: string };
 
 interface Request {
 	readonly node: RpcClient;
@@ -92,9 +92,9 @@ async function withModelRows(
 ): Promise<void> {
 	const shown = await node.call("model.show", { job });
 	const schema = datasetSchemaShape.parse(shown.records);
-	const stated = await predictionFormats(node, { job: shown.job, schema }, file, flags);
 	const warn = (warning: string) => out.note(`warning: ${warning}`);
-	await withRows(file, schema, { sheet, stated, warn }, (rows) => {
+	const formats = await predictionFormats(node, { job: shown.job, schema }, file, flags, warn);
+	await withRows(file, schema, { sheet, ...formats, warn }, (rows) => {
 		const warning = cohortWarning(schema, rows);
 		if (warning !== undefined) warn(printable(warning));
 		return use({ ...rows, modelId: shown.id, schema });

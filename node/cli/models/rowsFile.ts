@@ -1,4 +1,5 @@
 /** Reads any number of records for prediction, from a data file, headerless rows or JSON. */
+
 import { createReadStream } from "node:fs";
 import { open, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -8,6 +9,7 @@ import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { formatsByColumn } from "../../../src/data/formats/statedFormats.ts";
+import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
 import { decodedText, encodingOf } from "../../../src/data/textEncoding.ts";
 import type { PredictedRow } from "../../api/jobs/models.ts";
@@ -92,7 +94,12 @@ async function rowsFor(
 ): Promise<CheckedRows> {
 	if (!isEffective(model)) return read(unlabelled(model), options);
 	const readNamed = (schema: DatasetSchema, more: Reading = {}) =>
-		read(schema, { ...options, stated: formatsFor(schema, options.stated), isNamed: true, ...more });
+		read(schema, {
+			...options,
+			stated: formatsFor(fileSchema(schema, options.mapping), options.stated),
+			isNamed: true,
+			...more,
+		});
 	const withCohort = cohortSchema(model);
 	if (withCohort !== undefined)
 		try {
@@ -135,6 +142,15 @@ async function passOf(
 	const start = await startOf(path);
 	const text = decodedText(start);
 	if (text.trim() === "") return () => [];
+	// The table reader applies a mapping. It takes JSON objects, and rows without a header in the dataset's own order.
+	if (options.mapping !== undefined) {
+		if (/^\s*\[\s*\[/.test(text))
+			throw invalid(
+				path,
+				"has rows without column names, which cannot be mapped. Write objects, or pass --no-mapping",
+			);
+		return tablePass(path, folder, description, options);
+	}
 	if (/^\s*\[/.test(text)) return jsonPass(path, description, options);
 	const [first = ""] = text.split(/\r?\n/, 1);
 	if (!("count" in description.features && first !== "" && isNumbers(first)))

@@ -8,7 +8,6 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { collectRecords } from "../../../src/data/collect.ts";
 import { unlabelled } from "../../../src/data/columnOrder.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { normalizedKey } from "../../../src/data/keys/keyForms.ts";
 import { type DatasetSchema, prepare } from "../../../src/data/schema.ts";
 import { alignmentOf } from "../../../src/techniques/psi/alignment.ts";
@@ -24,9 +23,9 @@ import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";
 import { type RowsOptions, tableOpener } from "../data/tableFile.ts";
 
-interface ScoreOptions extends Omit<RowsOptions, "stated"> {
-	/** Returns the formats declared for a file with the part's schema. */
-	readonly formatsOf?: (schema: DatasetSchema) => Promise<StatedFormats>;
+interface ScoreOptions extends Omit<RowsOptions, "stated" | "mapping"> {
+	/** Returns the formats and the mapping declared for a file with the part's schema. */
+	readonly formatsOf?: (schema: DatasetSchema) => Promise<Pick<RowsOptions, "stated" | "mapping">>;
 }
 
 interface PartScores {
@@ -74,9 +73,9 @@ export async function scoreFile(
 		);
 	const { key, ...unkeyed } = part.description;
 	const description = { ...unlabelled(unkeyed), key };
-	const stated = await formatsOf?.(part.description);
+	const declared = await formatsOf?.(part.description);
 	const dataset = await withScratchFolder(async (folder) => {
-		const openTable = await tableOpener(path, folder, description, { ...options, stated });
+		const openTable = await tableOpener(path, folder, description, { ...options, ...declared });
 		const source = await openTable();
 		return collectRecords(source, description).finally(() => source.close());
 	});

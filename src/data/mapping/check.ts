@@ -37,7 +37,7 @@ export function mappingShapeFor(schema: DatasetSchema): z.ZodType<Mapping> {
 
 function problemsOf(mapping: Mapping, schema: DatasetSchema): Problem[] {
 	const entries = entriesOf(mapping);
-	const codes = entries.values().reduce((sum, { values = {} }) => sum + Object.keys(values).length, 0);
+	const codes = [...entries.values()].reduce((sum, { values = {} }) => sum + Object.keys(values).length, 0);
 	if (codes > MAX_MAPPED_CODES)
 		return [{ path: [], message: `The mapping lists ${codes} codes, and the limit is ${MAX_MAPPED_CODES}.` }];
 	const lists = Object.keys(mapping).filter((name) => name !== "ignore" && Array.isArray(mapping[name]));

@@ -3,7 +3,7 @@
  * knows about mappings, and mappedSource.ts converts the codes that they yield.
  */
 import { columnsNamed, statesOrder } from "../columnOrder.ts";
-import { ANY_NUMBER, missingCodeValues, type ReadColumn } from "../features/cellCodes.ts";
+import { missingCodeValues, type ReadColumn } from "../features/cellCodes.ts";
 import { type FeatureColumn, isLenient } from "../features/featureColumns.ts";
 import { keyColumnsOf } from "../features/keyColumns.ts";
 import { numberIn } from "../features/numberTexts.ts";
@@ -111,7 +111,7 @@ function restatedNumber(column: NumberColumn, entry: ColumnMapping): Restated<Nu
 
 function restatedLabel(label: Exclude<Label, { kind: "none" }>, entry: ColumnMapping): Restated<Label> {
 	if (label.kind === "number") {
-		const { local, convert } = restatedNumber({ ...ANY_NUMBER, ...label }, entry);
+		const { local, convert } = restatedNumber({ ...label, name: label.column }, entry);
 		return { local: { ...label, missingValues: local.missingValues, decimal: local.decimal }, convert };
 	}
 	const { classes, otherwise } = label;
