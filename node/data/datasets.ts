@@ -201,7 +201,10 @@ export class Datasets implements DataService {
 	 * @throws AlthingError `data.exists`, or a read error
 	 */
 	async reserve(
-		params: Pick<NewDataset, "name" | "path" | "description" | "decimal" | "sheet" | keyof BudgetOverride>,
+		params: Pick<
+			NewDataset,
+			"name" | "path" | "description" | "decimal" | "sheet" | "stream" | keyof BudgetOverride
+		>,
 		context?: CallContext,
 	): Promise<RegisteredDataset> {
 		const read = await this.#readTable(this.#unread(params), params);
