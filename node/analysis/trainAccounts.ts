@@ -14,10 +14,9 @@ import { registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts
 import { gaussian, type PrivacyEvent } from "../../src/privacy/accounting/events.ts";
 import { gaussianEpsilon } from "../../src/privacy/accounting/gaussian.ts";
 import { PARTITIONS } from "../../src/privacy/budget/records.ts";
+import { type Protected, unitOf, withUnit } from "../../src/privacy/budget/units.ts";
 import { latticeSlack } from "../../src/privacy/integerNoise.ts";
 import { slackEpsilon } from "../../src/privacy/slack.ts";
-import { planLocally } from "../../src/techniques/queries/local.ts";
-import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
 import { SAMPLE_TAIL } from "../../src/techniques/training/plan/recordReach.ts";
 import type { TrainService } from "../api/jobs/train.ts";
 import { localReleaseEntry } from "../budget/auditEntries.ts";
@@ -26,13 +25,15 @@ import type { NodeConfig } from "../config/schema.ts";
 import { dataUsed } from "../data/auditEntries.ts";
 import type { Datasets } from "../data/datasets.ts";
 import { detailOf } from "../data/datasetViews.ts";
+import { isIdentifierName } from "../data/describing/identifiers.ts";
 import { headerSchema } from "../data/measuring/headerSchema.ts";
+import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts";
 import { publicSizes, withPublicSizes } from "../data/publicSize.ts";
 import { locationOf, type RegisteredDataset } from "../data/registered.ts";
 import { requireUnchanged } from "../data/sources/location.ts";
 import { streamOffer } from "../data/streaming/offer.ts";
 import { judgeJob, type Planner, requireCharter } from "../jobs/admission/acceptance.ts";
-import { refusalByBudget } from "../jobs/admission/budgetOutlook.ts";
+import { costsOf, refusalByBudget } from "../jobs/admission/budgetOutlook.ts";
 import { ownCharter } from "../jobs/singleOrganization.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
 import type { Store } from "../store/index.ts";
@@ -66,12 +67,11 @@ export class TrainAccounts implements TrainService {
 
 	async open({ dataset, file }: Params<"open">): ReturnType<TrainService["open"]> {
 		if (file !== undefined) {
-			const { path, header, label, decimal, sheet } = file;
-			const description = headerSchema(dataset, header, label);
-			this.#reserved.set(
-				dataset,
-				await this.#options.datasets.reserve({ name: dataset, path, description, decimal, sheet }),
-			);
+			const { path, header, label, person, decimal, sheet, stream } = file;
+			const only = label ?? header.find((name) => name !== person && !isIdentifierName(name));
+			const description = headerSchema(dataset, header, { only, person });
+			const reading = { name: dataset, path, description, decimal, sheet, stream };
+			this.#reserved.set(dataset, await this.#options.datasets.reserve(reading));
 		}
 		const opened = await this.#unchanged(dataset);
 		const { warnings = [] } = detailOf(opened, { jobs: [] });
@@ -84,7 +84,7 @@ export class TrainAccounts implements TrainService {
 	}
 
 	async check(
-		{ dataset, spec: given, stream, measurement, queryEpsilon }: Params<"check">,
+		{ dataset, spec: given, stream, measurement, queryEpsilon, medianEpsilon }: Params<"check">,
 		caller: string,
 	): Promise<void> {
 		const { self, config, datasets, budgets, pool } = this.#options;
@@ -134,13 +134,18 @@ export class TrainAccounts implements TrainService {
 			at,
 		});
 		if (verdict.decision === "refuse") throw refused(verdict);
-		const before = [
-			...(measurement === undefined ? [] : costsOfMeasurement(measurement)),
-			...(queryEpsilon === undefined ? [] : this.#costsOfQuery(queryEpsilon)),
-		];
+		const before = withUnit(
+			[
+				...(measurement === undefined ? [] : costsOfMeasurement(measurement)),
+				...(queryEpsilon === undefined ? [] : this.#costsOfQuery("count", queryEpsilon)),
+				...(medianEpsilon === undefined ? [] : this.#costsOfQuery("rowsPerPerson", medianEpsilon)),
+			],
+			protectedIn(opened),
+		);
 		// Each round charges delta for the tail of its sample size, and far less for its noise sampler.
 		const extraDelta = 2 * SAMPLE_TAIL * traitsOf(spec).rounds;
-		const job = (await plan(spec, participation)).total.map((cost) => ({ ...cost, extraDelta }));
+		const costs = costsOf(await plan(spec, participation), traitsOf(spec).promise);
+		const job = costs.map((cost) => ({ ...cost, extraDelta }));
 		const asked = { dataset, jobId: DRAFT, at };
 		const refusal =
 			refusalByBudget(ledger, { ...asked, costs: before, analyst: caller as PeerId }) ??
@@ -153,7 +158,8 @@ export class TrainAccounts implements TrainService {
 		const opened = await this.#unchanged(dataset);
 		const id = `schema-${toHex(randomBytes(8))}`;
 		const costs = costsOfMeasurement(measurement);
-		await budgets.chargeForGood(dataset, id, caller, costs);
+		const protects = protectedIn(opened);
+		await budgets.chargeForGood(dataset, id, caller, costs, protects);
 		// As for queries, a noise level is reported as epsilon at this delta.
 		const delta = 1e-6;
 		const epsilon = gaussianEpsilon(measurement.noiseMultiplier, delta);
@@ -163,7 +169,7 @@ export class TrainAccounts implements TrainService {
 				id: execution,
 				budgetId: dataset,
 				mechanism: MECHANISM,
-				parameters: { query: "schema", event: { ...event }, privacyUnit: "record", partition },
+				parameters: { query: "schema", event: { ...event }, privacyUnit: unitOf(protects).unit, partition },
 				epsilonConsumed: epsilon,
 				deltaConsumed: delta + measurement.selectionDelta,
 				utilityMetrics: {},
@@ -172,7 +178,8 @@ export class TrainAccounts implements TrainService {
 			});
 		}
 		const subject = { actor: caller, job: id, dataset };
-		const everyColumn = headerSchema(dataset, [...opened.columns, ...(opened.description.ignore ?? [])]);
+		const { ignore = [], person } = opened.description;
+		const everyColumn = headerSchema(dataset, [...opened.columns, ...ignore], { person });
 		await store.audit.append(dataUsed(opened, "query", subject, everyColumn));
 		await store.audit.append(
 			localReleaseEntry(subject, { kind: "query", mechanism: MECHANISM, epsilonSpent: epsilon }),
@@ -189,8 +196,9 @@ export class TrainAccounts implements TrainService {
 		return dataset;
 	}
 
-	/** A count and a histogram cost the same. @throws AlthingError `query.invalid`, `policy.epsilon` */
+	/** @throws AlthingError `query.invalid`, `policy.epsilon` */
 	#costsOfQuery(
+		kind: SizeQuery,
 		epsilon: number,
 	): { partition: (typeof PARTITIONS)[number]; event: PrivacyEvent; extraDelta: number }[] {
 		const { maximumQueryEpsilon: limit = Number.POSITIVE_INFINITY } = this.#options.config.policy;
@@ -198,9 +206,14 @@ export class TrainAccounts implements TrainService {
 			const reason = `counting the records costs epsilon ${epsilon}, and policy.maximumQueryEpsilon allows ${limit}`;
 			throw refused({ code: "policy.epsilon", reason });
 		}
-		const { event } = planLocally(parseQuerySpec({ kind: "count", privacy: { epsilon } }));
+		const event = sizeQueryEvent(kind, epsilon);
 		return PARTITIONS.map((partition) => ({ partition, event, extraDelta: 0 }));
 	}
+}
+
+/** The command reads one organization's file, so other organizations' rows do not matter. */
+function protectedIn({ description }: RegisteredDataset): Protected {
+	return description.person === undefined ? {} : { person: { sitesPerPerson: 1 } };
 }
 
 function costsOfMeasurement({ noiseMultiplier, selectionDelta }: Measurement) {

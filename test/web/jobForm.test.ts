@@ -114,3 +114,14 @@ it("suggests a batch from the number of persons, whatever the number of rows", (
 	expect(many).toBe(few);
 	expect(parse(few!)).toMatchObject({ training: { expectedBatch: 600 }, privacy: { unit: "person" } });
 });
+
+it("writes the cohort and the rows per person, and forgets the cohort with its dataset", () => {
+	const records = { ...STAYS, person: "patient" };
+	const typed = { "data.where": "ward = 'a, b' and smokes", "privacy.rowsPerPerson": "3" };
+	const resolved = (given: Typed) =>
+		resolveSpecification(parseAnyJob(formFor(given, records).file, "form"), records);
+	for (const technique of ["federated_learning", "differential_privacy", "query"])
+		expect(resolved({ ...typed, technique }).data.description?.derivation?.where).toBe(typed["data.where"]);
+	expect(traitsOf(resolved(typed)).promise?.person?.rowsPerPerson).toBe(3);
+	expect(resolved(withTyped(typed, "data.set", "other")).data.description?.derivation).toBeUndefined();
+});

@@ -10,7 +10,11 @@ export const trainOpenRequest = z.strictObject({
 			path: z.string().max(4096).startsWith("/", "must be an absolute path"),
 			/** The names of all columns in the file. */
 			header: z.array(z.string().min(1)).min(1),
-			label: z.string().min(1),
+			/** Absent if the label is derived. */
+			label: z.string().min(1).optional(),
+			/** The person column. The account and the measurement then protect persons. */
+			person: z.string().min(1).optional(),
+			stream: z.boolean().optional(),
 			decimal: z.enum(["point", "comma"]).optional(),
 			sheet: z.string().min(1).max(256).optional(),
 		})
@@ -20,7 +24,7 @@ export const trainOpenRequest = z.strictObject({
 export const trainOpened = z.object({
 	/**
 	 * The public training set size that jobs are checked against: rounded up, or derived from the declared
-	 * capacity.
+	 * capacity. It counts persons if the dataset names them.
 	 */
 	publicTrainingRows: z.int(),
 	/** The limits and weights that the dataset's account uses to compose its charges. */
@@ -51,6 +55,8 @@ export const trainCheckRequest = z.strictObject({
 	/** The releases that will be charged before the job. */
 	measurement: measurement.optional(),
 	queryEpsilon: z.number().positive().optional(),
+	/** The epsilon of a query for the median number of rows per person. */
+	medianEpsilon: z.number().positive().optional(),
 });
 
 export const trainChargeRequest = z.strictObject({ dataset: shortName, measurement });

@@ -1,16 +1,20 @@
 /** `althing train`: declares the command's options and prints its report. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { normalText } from "../../../src/data/features/text.ts";
+import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/privacyUnit.ts";
 import {
 	accuracyText,
 	errorText,
 	TOO_NOISY,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
+import { rowsOf } from "../../data/files/separator.ts";
 import { sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { bytesText, figure, printable, table } from "../common/text.ts";
 import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
+import { DERIVE_OPTION } from "../jobs/derivationArguments.ts";
 import type { TrainOptions } from "../train/options.ts";
 import type { Trained } from "../train/train.ts";
 
@@ -24,13 +28,34 @@ export function registerTrain(program: Command, bind: Bind): void {
 		program
 			.command("train <file>")
 			.description("train a differentially private model on a local file and export it")
-			.requiredOption("--label <column>", "column to predict")
+			.requiredOption("--label <column>", "column to predict, from the file or --derive")
 			.requiredOption(
 				"--epsilon <number>",
-				"maximum privacy loss per record: 1 is strong, 8 is weak",
+				"maximum privacy loss per record, or per person with --person: 1 is strong, 8 is weak",
 				positive,
 			)
 			.option("--delta <number>", "total delta; keep it far below 1 / the number of records", positive, 1e-6)
+			.option(
+				"--person <column>",
+				"column that identifies persons; epsilon then covers all rows of a person",
+				normalText,
+			)
+			.option(
+				"--rows-per-person <count>",
+				"average at most this many rows of each person in a round (default: the noisy median)",
+				rowCount,
+			)
+			.option(
+				"--where <condition>",
+				"filter by an SQL condition, column=value or column:min..max; repeat to require several conditions",
+				repeated,
+			)
+			.option(...DERIVE_OPTION, repeated)
+			.option(
+				"--features <a,b>",
+				"columns to learn from (default: all but the label and its sources); repeatable",
+				columnNames,
+			)
 			.option(
 				"--schema, --description <name|file>",
 				"public schema of the file; without one, part of epsilon is spent to estimate it",
@@ -49,6 +74,10 @@ export function registerTrain(program: Command, bind: Bind): void {
 			.addOption(formatOption("dateFormat"))
 			.addOption(formatOption("missingValues"))
 			.addOption(sheetOption())
+			.option(
+				"--stream",
+				"stream the file instead of loading it into memory; required for large files of persons",
+			)
 			.option(
 				"--hidden <units>",
 				"train a neural network with one hidden layer of this size instead of a linear model",
@@ -77,7 +106,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			const options = { ...given, force, ...(await statedByFlags({ decimal, dateFormat, missingValues })) };
 			const { withNode } = await import("../train/commandNode.ts");
 			const { requireOutputFolder } = await import("../train/outputFolder.ts");
-			const { NOT_PROTECTED } = await import("../train/cardText.ts");
+			const { notProtected } = await import("../train/cardText.ts");
 			const { train, withCost } = await import("../train/train.ts");
 			let hasStarted = false;
 			try {
@@ -87,7 +116,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 					hasStarted = true;
 					return train(session, client, file, options);
 				});
-				session.out.result(trained, () => report(trained, NOT_PROTECTED));
+				session.out.result(trained, () => report(trained, notProtected(trained.unit)));
 			} catch (error) {
 				// Once training has started, its errors already state their privacy cost.
 				throw hasStarted ? error : withCost(error);
@@ -97,9 +126,22 @@ export function registerTrain(program: Command, bind: Bind): void {
 }
 
 function declaring(flags: string, description: string): Option {
-	return new Option(flags, description)
-		.argParser((text, before: string[] | undefined) => [...(before ?? []), text])
-		.conflicts("description");
+	return new Option(flags, description).argParser(repeated).conflicts("description");
+}
+
+function repeated(text: string, before: readonly string[] = []): string[] {
+	return [...before, text];
+}
+
+/** A name with a comma is quoted as in CSV. */
+function columnNames(text: string, before: readonly string[] = []): string[] {
+	return [...before, ...rowsOf(text, ",", true).flat()];
+}
+
+function rowCount(text: string): number {
+	const value = Number(text);
+	if (Number.isInteger(value) && value >= 1 && value <= MAX_ROWS_PER_PERSON) return value;
+	throw new InvalidArgumentError(`It must be a whole number from 1 to ${MAX_ROWS_PER_PERSON}.`);
 }
 
 function positive(text: string): number {
@@ -109,31 +151,45 @@ function positive(text: string): number {
 }
 
 function report(trained: Trained, notProtected: string): string {
-	const { files, epsilon, delta, budget, dataset, job, warnings } = trained;
+	const { files, epsilon, delta, budget, dataset, job, warnings, unit } = trained;
 	const { description, size, training } = epsilon;
 	const costs = [
 		...(description === 0 ? [] : [["schema", figure(description)]]),
-		["counting records", figure(size)],
+		[`counting ${unit}s`, figure(size)],
 		["training", figure(training)],
 		["total, at most", figure(description + size + training)],
 	];
 	return [
 		`${files.map((file) => `${file.path}  ${bytesText(file.sizeBytes)}`).join("\n")}`,
 		"",
+		...settingsLines(trained),
 		`On the test set, with noise (95 % interval): ${qualityText(trained)}.`,
 		...warnings.map((warning) => `warning: ${printable(warning)}`),
 		"",
 		table(["PRIVACY COST", "EPSILON"], costs, ""),
 		"",
-		`At delta ${delta}. Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)}.`,
+		`At delta ${delta}${unit === "person" ? ", per person" : ""}. Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)}.`,
+		...(budget.unit === "mixed"
+			? ["That total includes charges per record, so it is not a guarantee per person."]
+			: []),
 		`Not protected: ${notProtected}.`,
 		`Predict with \`althing model predict ${job.slice(0, 12)} FILE\`.`,
 	].join("\n");
 }
 
+function settingsLines({ unit, rowsPerPerson, cohort }: Trained): string[] {
+	const lines = (cohort?.facts ?? []).map(({ label, value }) => printable(`${label}: ${value}`));
+	if (cohort !== undefined) lines.push(`size, with noise: ${cohort.size} ${unit}s`);
+	if (rowsPerPerson !== undefined)
+		lines.push(
+			`unit of privacy: person; a round uses at most ${rowsPerPerson} of a person's rows, and metrics count each person once`,
+		);
+	return lines.length === 0 ? [] : [...lines, ""];
+}
+
 function qualityText(trained: Trained): string {
-	const { accuracy, majorityAccuracy = 0, meanError, tooNoisy } = trained;
-	if (tooNoisy) return `${TOO_NOISY}; more records or a larger epsilon would help`;
+	const { accuracy, majorityAccuracy = 0, meanError, tooNoisy, unit } = trained;
+	if (tooNoisy) return `${TOO_NOISY}; more ${unit}s or a larger epsilon would help`;
 	if (meanError !== undefined) return `mean error ${errorText(trained)}`;
 	if (accuracy === undefined) return "not evaluated";
 	return `accuracy ${accuracyText(trained)}; majority class: ${Math.round(100 * majorityAccuracy)} %`;

@@ -67,6 +67,16 @@ export function queryCohortOf({ where = [], derive }: CohortOptions, schema: Dat
 	return { conditions: short, keys: cohortKeysOf({ where: sql, derive }) };
 }
 
+/** Splits `column=value` or `column:min..max`. Returns undefined for an SQL expression. */
+export function shortConditionOf(
+	text: string,
+	columns: readonly (FeatureColumn | { name: string })[],
+): { readonly name: string; readonly sign: string; readonly value: string } | undefined {
+	if (!isShortCondition(text, columns)) return undefined;
+	const [, name = "", sign = "", value = ""] = SHORT_CONDITION.exec(text)!;
+	return { name, sign, value };
+}
+
 /**
  * Whether a `--where` has the form `column=value` or `column:min..max`. Any other is an SQL expression.
  * @param columns the dataset's columns, as far as they are known

@@ -6,7 +6,7 @@ import type { Shares } from "./trainingJob.ts";
 /** The job's description. The card continues the last sentence with the schema's name. */
 export function cardText(
 	dataset: string,
-	{ label }: DatasetSchema,
+	{ label, person }: DatasetSchema,
 	{ epsilon, delta }: TrainOptions,
 	shares: Shares,
 ): string {
@@ -15,18 +15,23 @@ export function cardText(
 		shares.schema.epsilon > 0
 			? `Kinds, bounds, categories and classes were measured with differential privacy for epsilon ${figure(shares.schema.epsilon)}, except those that the operator declared as public.`
 			: "The schema (kinds, bounds, categories and classes) was declared as public or registered earlier, and this epsilon does not cover it.";
+	const unit = person === undefined ? "record" : "person";
 	return [
-		`Trained by althing train for epsilon ${epsilon} at delta ${delta} in all; the table below has the training's part.`,
+		`Trained by althing train for epsilon ${epsilon}${unit === "person" ? " per person" : ""} at delta ${delta} in all; the table below has the training's part.`,
 		schema,
-		`Counting the records took epsilon ${figure(shares.sizeEpsilon)}.`,
+		`Counting the ${unit}s took epsilon ${figure(shares.sizeEpsilon)}.`,
+		...(shares.medianEpsilon === undefined
+			? []
+			: [`The median number of rows per person took epsilon ${figure(shares.medianEpsilon)}.`]),
 		...(label.kind === "class" && label.otherwise !== undefined
 			? [`Labels outside the listed classes, if any, were counted as "${label.otherwise}".`]
 			: []),
-		`Not protected: ${NOT_PROTECTED}.`,
+		`Not protected: ${notProtected(unit)}.`,
 		`Dataset "${dataset}"`,
 	].join(" ");
 }
 
-/** The facts about the file that are released without noise. */
-export const NOT_PROTECTED =
-	"the column names, the file's format (separator, encoding, decimal mark, order of day and month), its number of records rounded to two digits, the kinds of column that the command suggested for declarations, and that the command accepted the file";
+/** Lists the facts about the file that are released without noise. */
+export function notProtected(unit: "record" | "person"): string {
+	return `the column names, the file's format (separator, encoding, decimal mark, order of day and month), its number of ${unit}s rounded to two digits, the kinds of column that the command suggested for declarations, and that the command accepted the file`;
+}

@@ -19,8 +19,7 @@ import { type FilterLimits, RdpFilter } from "../../../src/privacy/accounting/fi
 import { pldEpsilon } from "../../../src/privacy/accounting/pld/index.ts";
 import { rdpOf } from "../../../src/privacy/accounting/rdp.ts";
 import { accountedDelta } from "../../../src/privacy/slack.ts";
-import { planLocally } from "../../../src/techniques/queries/local.ts";
-import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
+import { sizeQueryEvent } from "../../data/measuring/sizeQueries.ts";
 
 /** The epsilon that the ledger may report for a command, and the filter that computes it. */
 export interface Allowance {
@@ -36,10 +35,22 @@ export interface Allowance {
 export function allowanceOf(
 	epsilon: number,
 	filter: FilterLimits,
-	{ sizeEpsilon, measured }: { readonly sizeEpsilon: number; readonly measured?: number | undefined },
+	{
+		sizeEpsilon,
+		medianEpsilon,
+		measured,
+	}: {
+		readonly sizeEpsilon: number;
+		readonly medianEpsilon?: number | undefined;
+		readonly measured?: number | undefined;
+	},
 ): Allowance {
-	const { event } = planLocally(parseQuerySpec({ kind: "count", privacy: { epsilon: sizeEpsilon } }));
-	return { epsilon, filter, before: measured === undefined ? [event] : [gaussian(measured), event] };
+	const before = [
+		...(measured === undefined ? [] : [gaussian(measured)]),
+		sizeQueryEvent("count", sizeEpsilon),
+		...(medianEpsilon === undefined ? [] : [sizeQueryEvent("rowsPerPerson", medianEpsilon)]),
+	];
+	return { epsilon, filter, before };
 }
 
 /** The rounds of a training job. Each is a Gaussian release on a Poisson sample. */

@@ -7,10 +7,18 @@ import type { TreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
 import { rowsOf } from "../../data/files/separator.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
+import type { CohortOptions } from "../jobs/derivationArguments.ts";
 
-export interface TrainOptions extends StatedFormats {
-	/** Column that the model predicts. */
+export interface TrainOptions extends StatedFormats, CohortOptions {
+	/** Column that the model predicts, from the file or derived. */
 	readonly label: string;
+	readonly features?: readonly string[] | undefined;
+	/** The column that identifies persons. It makes the person the unit of privacy. */
+	readonly person?: string | undefined;
+	/** If absent, the noisy median is used. */
+	readonly rowsPerPerson?: number | undefined;
+	/** Stream the file regardless of its size. */
+	readonly stream?: boolean | undefined;
 	/** The total epsilon of the command. */
 	readonly epsilon: number;
 	readonly delta: number;
@@ -44,7 +52,8 @@ export function declarationsOf(
 		categories = [],
 		ignore = [],
 		label,
-	}: Pick<TrainOptions, "bounds" | "categories" | "ignore" | "label">,
+		person,
+	}: Pick<TrainOptions, "bounds" | "categories" | "ignore" | "label" | "person">,
 	header: readonly string[],
 ): Map<string, Declaration> {
 	const declared = new Map<string, Declaration>();
@@ -52,6 +61,8 @@ export function declarationsOf(
 		if (!header.includes(column)) throw noColumn(column, header);
 		if (declared.has(column)) throw badDeclaration(column, "it is declared twice");
 		if (column === label && declaration.kind === "ignored") throw badDeclaration(column, "it is the label");
+		if (column === person && declaration.kind !== "ignored")
+			throw badDeclaration(column, "it identifies persons, so it cannot be a feature");
 		declared.set(column, declaration);
 	};
 	const flags = [

@@ -1,11 +1,17 @@
 /** State shared by the steps of `althing train`, and the node's check of a job before any charge. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { decimal } from "../../../src/privacy/budget/account.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
+import { repeatedIdWarning } from "../../data/describing/repeatedIds.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import type { Output } from "../common/output.ts";
+import { cardText } from "./cardText.ts";
 import type { Allowance } from "./ledgerFit.ts";
 import type { TrainOptions } from "./options.ts";
+import { publicSize, type Shares, type Size, trainingJob } from "./trainingJob.ts";
 
 export interface Run {
 	readonly client: RpcClient;
@@ -20,14 +26,16 @@ export interface Run {
 }
 
 /**
- * A registered dataset to train on. The node has checked the job, at the dataset's public size, and the count
- * query that precedes it.
+ * A registered dataset to train on. The node has checked the job, at the dataset's public size, and the
+ * queries that precede it.
  */
 export interface Prepared {
 	readonly dataset: string;
+	/** The schema to train with: the registered one, or the effective one of the cohort flags. */
 	readonly schema: DatasetSchema;
-	/** The node's public count of training records. */
+	/** The node's public count of training records, or of persons if the schema names them. */
 	readonly publicTrainingRows: number;
+	readonly shares: Shares;
 	readonly allowance: Allowance;
 }
 
@@ -52,9 +60,10 @@ export async function charging<Answer>(
 	epsilon: number,
 	call: () => Promise<Answer>,
 ): Promise<Answer> {
-	spent[step] = epsilon;
+	const before = spent[step];
+	spent[step] = decimal(before + epsilon);
 	return call().catch((error: unknown) => {
-		if (error instanceof AlthingError && REFUSALS[step].test(error.code)) spent[step] = 0;
+		if (error instanceof AlthingError && REFUSALS[step].test(error.code)) spent[step] = before;
 		throw error;
 	});
 }
@@ -67,6 +76,44 @@ const REFUSALS = {
 };
 
 /** @throws AlthingError with the code that the job, or a release before it, would be refused with */
-export async function check({ client }: Run, request: ParamsOf<"train.check">): Promise<void> {
-	await client.call("train.check", request, READING);
+export async function check({ client, options }: Run, request: ParamsOf<"train.check">): Promise<void> {
+	await client.call("train.check", request, READING).catch((error: unknown) => {
+		const needsPerson =
+			options.person === undefined &&
+			error instanceof AlthingError &&
+			/^(?:budget|policy)\.unit$/.test(error.code);
+		if (!needsPerson) throw error;
+		const { code, message, facts } = error;
+		throw new AlthingError(code, `${message} To protect persons, pass --person COLUMN.`, facts);
+	});
+}
+
+/** Returns the job for a size, by default the dataset's public one. */
+export function jobFor(
+	options: TrainOptions,
+	{ dataset, schema, publicTrainingRows, shares, allowance }: Prepared,
+	size: Size = publicSize(publicTrainingRows),
+) {
+	const about = cardText(dataset, schema, options, shares);
+	return trainingJob(dataset, schema, options, { privacy: shares.training, about, allowance, size });
+}
+
+/** Returns the request that checks a run's queries and its job. */
+export function checkRequest({ options }: Run, prepared: Prepared): ParamsOf<"train.check"> {
+	const { sizeEpsilon: queryEpsilon, medianEpsilon } = prepared.shares;
+	return {
+		dataset: prepared.dataset,
+		spec: jobFor(options, prepared),
+		queryEpsilon,
+		...(medianEpsilon && { medianEpsilon }),
+	};
+}
+
+/** Returns the warnings of a registration that say which columns seem to identify persons. */
+export function repeatedIdWarnings({ records, warnings = [] }: DatasetDetail): string[] {
+	const { features, ignore = [] } = datasetSchemaShape.parse(records);
+	const possible = new Set(
+		[...columnsOf(features).map(({ name }) => name), ...ignore].map(repeatedIdWarning),
+	);
+	return warnings.filter((warning) => possible.has(warning));
 }

@@ -8,7 +8,13 @@ import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { isCodeName, isIdentifierName } from "../../data/describing/identifiers.ts";
-import { type ColumnChoice, FILL, MIDDLE, proposalText } from "../../data/describing/proposal.ts";
+import {
+	type ColumnChoice,
+	FILL,
+	MIDDLE,
+	proposalText,
+	type SchemaChoice,
+} from "../../data/describing/proposal.ts";
 import { isYesOrNo, PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import type { ColumnTally } from "../../data/measuring/columnTally.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
@@ -25,14 +31,21 @@ export interface OpenColumn {
 }
 
 /** A finding must hold with counts this many standard deviations off to count as reliable. */
-const CAUTION_SIGMAS = -2;
+export const CAUTION_SIGMAS = -2;
 /** Share of the records whose class may be too rare to be selected. */
 const MAX_UNSELECTED_LABELS = 0.01;
 const MAX_NUMERIC_CLASSES = 20;
 const MIN_ROWS_OF_ROW_NUMBERS = 20;
 
-/** Returns the columns that must be declared before schema estimation is worth its budget. */
-export function openColumns(plan: MeasuringPlan, tallies: FileTallies): OpenColumn[] {
+/**
+ * Returns the columns that must be declared before schema estimation is worth its budget.
+ * @param named the columns that the cohort flags need
+ */
+export function openColumns(
+	plan: MeasuringPlan,
+	tallies: FileTallies,
+	named: ReadonlySet<string> = new Set(),
+): OpenColumn[] {
 	const expected = rehearseColumns(plan, tallies, CAUTION_SIGMAS);
 	const undeclared = undeclaredColumns(plan, tallies);
 	const isLabelOpen = !isLabelFound(plan, tallies, expected);
@@ -42,11 +55,15 @@ export function openColumns(plan: MeasuringPlan, tallies: FileTallies): OpenColu
 			name !== plan.label &&
 			(kind === "date" || (kind === "number" && !isBinary(tallies.columns.get(name)!))),
 	);
+	const hasDeclarations = [...plan.declared.keys()].some((name) => name !== plan.person);
 	const isOpen =
 		isLabelOpen ||
 		schemaOf("draft", plan, expected) === undefined ||
-		(plan.isSmall && (lacksBounds || plan.declared.size === 0));
-	return isOpen ? undeclared : [];
+		(plan.isSmall && (lacksBounds || !hasDeclarations));
+	if (isOpen) return undeclared;
+	return undeclared.filter(
+		({ name }) => named.has(name) && (expected.get(name)?.kind ?? "ignored") === "ignored",
+	);
 }
 
 function isLabelFound(
@@ -54,6 +71,7 @@ function isLabelFound(
 	{ columns, rows }: FileTallies,
 	expected: Findings,
 ): boolean {
+	if (name === undefined) return true;
 	const label = labelOf(name, declared.get(name), expected.get(name));
 	if (label?.kind !== "class" || declared.has(name)) return label !== undefined;
 	return rows - columns.get(name)!.countOf(label.classes) <= MAX_UNSELECTED_LABELS * rows;
@@ -103,7 +121,7 @@ const QUESTIONS = {
  * @throws AlthingError `train.cancelled`
  */
 export async function askDeclarations(
-	label: string,
+	label: string | undefined,
 	open: readonly OpenColumn[],
 ): Promise<Map<string, Declaration>> {
 	const terminal = createInterface({ input: process.stdin, output: process.stderr });
@@ -160,7 +178,7 @@ export async function tooFewRecords(
 	return new AlthingError(
 		"train.too_few_records",
 		[
-			`The file has too few records to find bounds, categories or classes privately at this epsilon. Replace each ${FILL} in ${schemaFile} from public knowledge, then run:`,
+			`The file has too few ${plan.person === undefined ? "records" : "persons"} to find bounds, categories or classes privately at this epsilon. Replace each ${FILL} in ${schemaFile} from public knowledge, then run:`,
 			"",
 			`  ${command}`,
 			"",
@@ -191,14 +209,17 @@ function templateOf(name: string, plan: MeasuringPlan, tallies: FileTallies): st
 			...given,
 		};
 	});
-	const { kind, bounds, values } = columns.find((column) => column.name === plan.label)!;
-	const label =
-		kind === "number"
-			? { kind, column: plan.label, bounds: bounds as [number, number] | undefined }
-			: { kind: "class" as const, column: plan.label, classes: values };
+	const label = labelChoice(columns.find((column) => column.name === plan.label));
 	const note =
 		"# Check each kind, and the list under `ignore`: they are suggested by what most cells of a column hold.\n";
-	return `${note}${proposalText({ name, label, columns })}`;
+	return `${note}${proposalText({ name, label, person: plan.person, columns })}`;
+}
+
+function labelChoice(choice: ColumnChoice | undefined): SchemaChoice["label"] {
+	if (choice === undefined) return { kind: "none" };
+	const { name: column, kind, bounds, values } = choice;
+	if (kind === "number") return { kind, column, bounds: bounds as [number, number] | undefined };
+	return { kind: "class", column, classes: values };
 }
 
 /**

@@ -3,44 +3,42 @@
  * privacy cost.
  */
 
-import { basename, resolve } from "node:path";
+import { resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { isDeepStrictEqual } from "node:util";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { overriding, sharedSchema } from "../../../src/data/formats/statedFormats.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { type DerivationFact, derivationFacts } from "../../../src/data/derivation/derivationText.ts";
+import type { AccountUnit } from "../../../src/privacy/budget/records.ts";
 import type { ShownMetrics } from "../../../src/techniques/training/evaluation/metricText.ts";
-import { isIdentifierName } from "../../data/describing/identifiers.ts";
-import { findSheet } from "../../data/files/workbook/sheetText.ts";
-import { featureOf, labelOf } from "../../data/measuring/measuredSchema.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Session } from "../common/session.ts";
-import { addDataset, namedSchema } from "../data/addDataset.ts";
 import { exportModel, type WrittenFile } from "../models/modelExport.ts";
 import { againstMajority, constantWarning } from "./baseline.ts";
-import { cardText } from "./cardText.ts";
-import { countQuery } from "./countQuery.ts";
-import { allowanceOf } from "./ledgerFit.ts";
-import { addMeasured } from "./measuredDataset.ts";
-import { declarationsOf, type TrainOptions } from "./options.ts";
-import { charging, check, isBySize, type Prepared, READING, type Run } from "./run.ts";
-import { publicSize, type Size, sharesOf, sizeFrom, trainingJob } from "./trainingJob.ts";
+import { medianRows, noisyCounts } from "./countQuery.ts";
+import type { TrainOptions } from "./options.ts";
+import { prepare } from "./registration.ts";
+import { charging, check, jobFor, type Prepared, READING, type Run } from "./run.ts";
+import { type Size, sizeFrom } from "./trainingJob.ts";
 
 /** The result of a run. The metrics are the final model's, on the test set, with noise. */
 export interface Trained extends ShownMetrics {
 	readonly job: string;
 	readonly dataset: string;
 	readonly files: readonly WrittenFile[];
-	/** The parts of the command's epsilon. */
+	/** The unit of privacy. With `person`, the metrics count each person once. */
+	readonly unit: "record" | "person";
+	/** With the unit `person`, the most rows of a person that a round uses. */
+	readonly rowsPerPerson?: number | undefined;
+	/** With a cohort flag: the noisy number of records or persons, and the cohort, label and features in words. */
+	readonly cohort?: { readonly size: number; readonly facts: readonly DerivationFact[] } | undefined;
+	/** The parts of the command's epsilon. `size` includes the median number of rows per person. */
 	readonly epsilon: Readonly<Run["spent"]>;
 	readonly delta: number;
 	/** The ledger's total epsilon for these records, and its limit. */
-	readonly budget: { readonly spent: number; readonly limit: number };
+	readonly budget: {
+		readonly spent: number;
+		readonly limit: number;
+		readonly unit?: AccountUnit | undefined;
+	};
 	/** The noisy fraction of records in the most frequent class. */
 	readonly majorityAccuracy?: number | undefined;
 	/** About two standard errors of the difference between the two accuracies. */
@@ -85,24 +83,12 @@ export function withCost(
 	return new AlthingError(code, `${message}\n${cost}`, { ...facts, epsilonSpent }, { cause: error });
 }
 
-function jobFor({ options, spent }: Run, { dataset, schema, allowance }: Prepared, size: Size) {
-	const shares = sharesOf(options, spent.description > 0);
-	const about = cardText(dataset, schema, options, shares);
-	return trainingJob(dataset, schema, options, { privacy: shares.training, about, allowance, size });
-}
-
 async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
-	const { dataset, schema, publicTrainingRows } = prepared;
+	const { dataset, schema, publicTrainingRows, shares } = prepared;
 	const { client, options, spent, warnings } = run;
-	const shares = sharesOf(options, spent.description > 0);
-	const counts = await countRecords(run, dataset, schema, shares.sizeEpsilon);
+	const counts = await noisyCounts(run, prepared);
 	const size = sizeFrom(counts, shares.sizeEpsilon, publicTrainingRows);
-	const wanted = jobFor(run, prepared, size);
-	// Close to a limit, the job for the noisy size may not fit although the one checked earlier does.
-	const spec = await check(run, { dataset, spec: wanted }).then(
-		() => wanted,
-		() => jobFor(run, prepared, publicSize(publicTrainingRows)),
-	);
+	const spec = await sizedJob(run, prepared, size);
 	const { id: job } = await charging(run, "training", shares.training.epsilon, () =>
 		client.call("job.submit", { spec }, READING),
 	);
@@ -139,9 +125,12 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 		job,
 		dataset,
 		files,
+		unit: schema.person === undefined ? "record" : "person",
+		rowsPerPerson: spec.privacy.rowsPerPerson as number | undefined,
+		cohort: schema.derivation && { size: Math.round(size.rows), facts: derivationFacts(schema) },
 		epsilon: spent,
 		delta: options.delta,
-		budget: { spent: account?.epsilonSpent ?? 0, limit: account?.epsilon ?? 0 },
+		budget: { spent: account?.epsilonSpent ?? 0, limit: account?.epsilon ?? 0, unit: account?.unit },
 		accuracy,
 		accuracyInterval,
 		meanError,
@@ -153,146 +142,21 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 	};
 }
 
-/** Returns the dataset to train on, reusing the file's registration if one matches. */
-async function prepare(run: Run): Promise<Prepared> {
-	const { client, path, options } = run;
-	const given = options.description === undefined ? undefined : await namedSchema(options.description);
-	const wanted =
-		typeof given === "string" ? catalog.get(given)?.description : datasetSchemaShape.safeParse(given).data;
-	if (wanted !== undefined && !hasLabel(wanted, options.label))
-		throw new AlthingError(
-			"train.no_column",
-			`The label of the schema ${options.description} is not "${options.label}". Give its label with --label.`,
-			{ label: options.label },
-		);
-	const { datasets } = await client.call("data.list", {});
-	// Another sheet of the same workbook holds other records.
-	const isWorkbook = datasets.some((set) => set.path === path && set.sheet !== undefined);
-	const sheet = isWorkbook ? (await findSheet(path, options.sheet)).name : undefined;
-	const newestFirst = datasets
-		.filter((set) => set.path === path && set.sheet === sheet)
-		.sort((a, b) => (a.addedAt < b.addedAt ? 1 : -1));
-	for (const { name } of newestFirst) {
-		const schema = datasetSchemaShape.parse((await client.call("data.show", { name })).records);
-		if (
-			!(given === undefined
-				? fitsFlags(schema, options)
-				: isDeepStrictEqual(schema, wanted && sharedSchema(wanted)))
-		)
-			continue;
-		run.warnings.push(...reuseWarnings(name, schema, options));
-		return opened(run, name, schema);
+/** Returns the job for the noisy size. Close to a limit, it may not fit although the one checked earlier does. */
+async function sizedJob(run: Run, prepared: Prepared, size: Size) {
+	const { options, warnings } = run;
+	const rowsPerPerson = options.rowsPerPerson ?? (await medianRows(run, prepared));
+	const wanted = jobFor({ ...options, rowsPerPerson }, prepared, size);
+	try {
+		await check(run, { dataset: prepared.dataset, spec: wanted });
+		return wanted;
+	} catch (error) {
+		if (prepared.schema.derivation !== undefined && error instanceof AlthingError)
+			warnings.push(
+				`The settings follow the size of the whole file, because those for the cohort were refused. ${error.message}`,
+			);
+		return jobFor(options, prepared);
 	}
-	const name = freeName(path, new Set(datasets.map((set) => set.name)));
-	if (given === undefined) return addMeasured(run, name);
-	const add = async (stream: boolean): Promise<Prepared> => {
-		const added = await addDataset(client, {
-			name,
-			path,
-			description: given,
-			stream,
-			accept: true,
-			...formatOptionsOf(options),
-			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
-		});
-		run.warnings.push(...(added.warnings ?? []));
-		return opened(run, name, datasetSchemaShape.parse(added.records));
-	};
-	return add(false).catch(async (refusal: unknown) => {
-		if (!hasCode(refusal, "policy.memory")) throw refusal;
-		await client.call("data.remove", { name });
-		return add(true).catch((error: unknown) => {
-			throw isBySize(error) ? refusal : error;
-		});
-	});
-}
-
-/** Opens a registered dataset and has the node check the count and the job. */
-async function opened(run: Run, dataset: string, schema: DatasetSchema): Promise<Prepared> {
-	const { publicTrainingRows, filter } = await run.client.call("train.open", { dataset });
-	const { sizeEpsilon } = sharesOf(run.options, false);
-	countQuery(schema, sizeEpsilon);
-	const allowance = allowanceOf(run.options.epsilon, filter, { sizeEpsilon });
-	const prepared = { dataset, schema, publicTrainingRows, allowance };
-	const spec = jobFor(run, prepared, publicSize(publicTrainingRows));
-	await check(run, { dataset, spec, queryEpsilon: sizeEpsilon });
-	return prepared;
-}
-
-/** Returns warnings for settings of an earlier registration that override this command's flags. */
-function reuseWarnings(dataset: string, { ignore = [] }: DatasetSchema, options: TrainOptions): string[] {
-	const isAsked = (name: string): boolean =>
-		options.description !== undefined || options.ignore?.map(normalText).includes(name) === true;
-	const left = ignore.filter((name) => !isAsked(name) && !isIdentifierName(name));
-	const effects = [
-		...(left.length === 0 ? [] : [`its schema leaves out ${left.join(", ")}`]),
-		...(Object.keys(formatOptionsOf(options)).length === 0
-			? []
-			: ["it keeps the formats that it was registered with"]),
-	];
-	if (effects.length === 0) return [];
-	return [
-		`The file is registered as dataset ${dataset}: ${effects.join(", and ")}. To start over, run \`althing data rm ${dataset}\`. Its budget stays spent.`,
-	];
-}
-
-/** Returns only the format options. */
-function formatOptionsOf(options: TrainOptions): StatedFormats {
-	return overriding({}, options);
-}
-
-function hasLabel({ label }: DatasetSchema, column: string): boolean {
-	return label.kind !== "none" && label.column === column;
-}
-
-/** Whether a registered schema has the label, and everything that the flags declare. */
-function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean {
-	if (!hasLabel(schema, options.label)) return false;
-	const columns = columnsOf(schema.features);
-	const header = [
-		options.label,
-		...columns.map(({ name }) => name),
-		...(schema.ignore ?? []),
-		...keyColumnsOf(schema),
-	];
-	return [...declarationsOf(options, header)].every(([name, declaration]) =>
-		name === options.label
-			? isDeepStrictEqual(schema.label, labelOf(name, declaration))
-			: isDeepStrictEqual(
-					columns.find((column) => column.name === name),
-					featureOf(name, declaration),
-				),
-	);
-}
-
-/** Returns an unused dataset name derived from the file name. */
-function freeName(path: string, taken: ReadonlySet<string>): string {
-	const plain = basename(path)
-		.replace(/(?:\.[a-z]+)+$/i, "")
-		.toLowerCase()
-		.replace(/[^a-z0-9]+/g, "-")
-		.replace(/^-+|-+$/g, "")
-		.slice(0, 50);
-	const base = plain === "" ? "records" : plain;
-	for (let number = 1; ; number++) {
-		const name = number === 1 ? base : `${base}-${number}`;
-		if (!taken.has(name)) return name;
-	}
-}
-
-/** Returns noisy record counts: one per class, or a single total for a numeric label. */
-async function countRecords(
-	run: Run,
-	dataset: string,
-	schema: DatasetSchema,
-	epsilon: number,
-): Promise<number[]> {
-	const query = countQuery(schema, epsilon);
-	const { answer } = await charging(run, "size", epsilon, () =>
-		run.client.call("query.ask", { dataset, query }, READING),
-	);
-	const { counts, count } = answer as { counts?: number[]; count?: { value: number } };
-	return counts ?? [count!.value];
 }
 
 /**

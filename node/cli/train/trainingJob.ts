@@ -3,6 +3,7 @@
  * noisy values.
  */
 
+import { derivationKeysOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
@@ -22,12 +23,14 @@ export interface Shares {
 	readonly schema: Privacy;
 	/** The epsilon of the per-class record count, which needs no delta. */
 	readonly sizeEpsilon: number;
+	/** The epsilon of the median number of rows per person, if it is measured. */
+	readonly medianEpsilon?: number | undefined;
 	readonly training: Privacy;
 }
 
-/** The record counts used to size a job. */
+/** The counts used to size a job. If the schema names a person, they count persons. */
 export interface Size {
-	/** An estimate of the number of records. */
+	/** An estimate of the number of records in the cohort. */
 	readonly rows: number;
 	/** An upper bound on the number of training records that the node checks the job against. */
 	readonly maxTrainingRows: number;
@@ -36,6 +39,13 @@ export interface Size {
 const SCHEMA_EPSILON_SHARE = 0.15;
 const SCHEMA_DELTA_SHARE = 0.1;
 const SIZE_SHARE = 0.05;
+const MEDIAN_SHARE = 0.025;
+/** Below this product of persons and epsilon, the query for the median is likely to withhold its answer. */
+const MIN_MEDIAN_SIGNAL = 50;
+/** The smallest epsilon of a query. */
+const MIN_MEDIAN_EPSILON = 1e-3;
+/** The rows per person if they are neither stated nor measured. More rows cost time, not privacy. */
+export const USUAL_ROWS_PER_PERSON = 8;
 /** Larger batches gain little, and the bound on float32 rounding in their sum adds noise. */
 const BATCH_ROWS = 2000;
 /** Smaller batches need many more rounds to see every record. */
@@ -55,16 +65,27 @@ const WEIGHT_NOISE = 1;
 /** The minimum capacity of a tree job, in records. */
 const MIN_CAPACITY = 100_000;
 
-export function sharesOf({ epsilon, delta }: Privacy, isMeasured: boolean): Shares {
+/** @param publicPersons the public number of persons, which decides whether their median rows are worth measuring */
+export function sharesOf(
+	{ epsilon, delta, rowsPerPerson }: Privacy & Pick<TrainOptions, "rowsPerPerson">,
+	isMeasured: boolean,
+	publicPersons = 0,
+): Shares {
 	const share = (epsilonShare: number, deltaShare: number): Privacy => ({
 		epsilon: decimal(epsilonShare * epsilon),
 		delta: decimal(deltaShare * delta),
 	});
 	const [schemaEpsilon, schemaDelta] = isMeasured ? [SCHEMA_EPSILON_SHARE, SCHEMA_DELTA_SHARE] : [0, 0];
+	const medianEpsilon = decimal(MEDIAN_SHARE * epsilon);
+	const hasMedian =
+		rowsPerPerson === undefined &&
+		medianEpsilon >= MIN_MEDIAN_EPSILON &&
+		publicPersons * medianEpsilon >= MIN_MEDIAN_SIGNAL;
 	return {
 		schema: share(schemaEpsilon, schemaDelta),
 		sizeEpsilon: decimal(SIZE_SHARE * epsilon),
-		training: share(1 - schemaEpsilon - SIZE_SHARE, 1 - schemaDelta),
+		...(hasMedian && { medianEpsilon }),
+		training: share(1 - schemaEpsilon - SIZE_SHARE - (hasMedian ? MEDIAN_SHARE : 0), 1 - schemaDelta),
 	};
 }
 
@@ -78,8 +99,8 @@ export function publicSize(publicTrainingRows: number): Size {
  * fall on the same side of the train/test split and may all be training records. It is rounded up as the node
  * rounds its own.
  * @param counts noisy counts of disjoint cells that cover all records
- * @param publicTrainingRows the node's public count, used if it is a declared capacity, and otherwise with
- *   probability below 1e-6
+ * @param publicTrainingRows the node's public count, used if it is a declared capacity or the counts cover only a
+ *   cohort, and otherwise with probability below 1e-6
  */
 export function sizeFrom(counts: readonly number[], epsilon: number, publicTrainingRows: number): Size {
 	const rows = Math.max(
@@ -103,11 +124,18 @@ interface Terms {
 	readonly about?: string;
 }
 
-/** @throws AlthingError `train.epsilon_too_small` */
+/**
+ * @param schema the registered schema, or the effective one of a cohort
+ * @throws AlthingError `train.epsilon_too_small`
+ */
 export function trainingJob(
 	dataset: string,
 	schema: DatasetSchema,
-	{ model, hidden }: Pick<TrainOptions, "model" | "hidden">,
+	{
+		model,
+		hidden,
+		rowsPerPerson = USUAL_ROWS_PER_PERSON,
+	}: Pick<TrainOptions, "model" | "hidden" | "rowsPerPerson">,
 	{ privacy: share, size, allowance, about }: Terms,
 ): JsonObject & { readonly privacy: JsonObject & Privacy } {
 	const common = {
@@ -115,8 +143,13 @@ export function trainingJob(
 		technique: "differential_privacy",
 		...(about === undefined ? {} : { description: about }),
 	};
-	const data = { set: dataset, description: schema as unknown as JsonObject };
-	const noise = { mechanism: "distributed_gaussian", delta: share.delta };
+	const data = {
+		set: dataset,
+		description: schema as unknown as JsonObject,
+		...(derivationKeysOf(schema) as JsonObject),
+	};
+	const unit = schema.person !== undefined && { unit: "person", rowsPerPerson };
+	const noise = { mechanism: "distributed_gaussian", delta: share.delta, ...unit };
 	if (model !== undefined) {
 		const maximumRecordsPerSite = Math.max(MIN_CAPACITY, size.maxTrainingRows);
 		const privacy = { ...noise, epsilon: fittingEpsilon(allowance, share) };

@@ -33,7 +33,8 @@ export interface SchemaChoice {
 				readonly column: string;
 				readonly bounds?: readonly [number, number] | undefined;
 		  }
-		| { readonly kind: "class"; readonly column: string; readonly classes?: readonly string[] | undefined };
+		| { readonly kind: "class"; readonly column: string; readonly classes?: readonly string[] | undefined }
+		| { readonly kind: "none"; readonly column?: undefined };
 	readonly person?: string | undefined;
 	readonly columns: readonly ColumnChoice[];
 	/** Set for a file without a header. */
@@ -55,10 +56,12 @@ export function proposalText({ name, label, person, columns, columnOrder }: Sche
 	const ignored = others.filter(({ kind }) => kind === "names");
 	const document = new Document({
 		name,
-		label:
-			label.kind === "number"
-				? { kind: "number", column: label.column, bounds: label.bounds ?? [FILL, FILL] }
-				: { kind: "class", column: label.column, classes: label.classes ?? FILL },
+		...(label.kind === "number" && {
+			label: { kind: "number", column: label.column, bounds: label.bounds ?? [FILL, FILL] },
+		}),
+		...(label.kind === "class" && {
+			label: { kind: "class", column: label.column, classes: label.classes ?? FILL },
+		}),
 		...(person === undefined ? {} : { person }),
 		features: {
 			scale: "symmetric",

@@ -21,6 +21,10 @@ export interface FileTallies {
 	readonly rows: number;
 	/** The histogram of each undeclared column. */
 	readonly columns: ReadonlyMap<string, ColumnTally>;
+	/** The number of rows in the file. Registration validates them all, and so do `readable` and `labelKinds`. */
+	readonly allRows: number;
+	/** The cells of an undeclared label, by kind. */
+	readonly labelKinds: ColumnTally["kinds"] | undefined;
 	/** For each column with declared bounds or values, the number of cells that hold such a value. */
 	readonly readable: ReadonlyMap<string, number>;
 	/** The formats that registration needs to read the cells the same way. */
@@ -36,7 +40,8 @@ export interface UndescribedFile {
 	tally(plan: MeasuringPlan): Promise<FileTallies>;
 }
 
-type CellReader = (cell: string) => void;
+/** @param isDrawn whether the histograms count the cell's row */
+type CellReader = (cell: string, isDrawn: boolean) => void;
 
 const LIMITS = { threads: 1, memoryMiB: 512 };
 
@@ -67,7 +72,7 @@ export async function withUndescribedFile<T>(
 			for (const [index, place] of places.entries()) {
 				const read = readers.get(table.columns[place]!.name)!;
 				let row = first;
-				for (const cell of chunk[index]!) if (isDrawn === undefined || isDrawn[row++] === 1) read(cell);
+				for (const cell of chunk[index]!) read(cell, isDrawn === undefined || isDrawn[row++] === 1);
 			}
 			first += chunk[0]!.length;
 		}
@@ -101,17 +106,21 @@ export async function withUndescribedFile<T>(
 			const columns = new Map<string, ColumnTally>();
 			const readable = new Map<string, number>();
 			const readers = new Map<string, CellReader>();
+			let everyLabel: ColumnTally | undefined;
 			for (const name of header) {
 				const declared = plan.declared.get(name);
 				if (declared === undefined) {
 					const findsBounds = plan.columns.some((column) => column.name === name && column.findsBounds);
-					const column = new ColumnTally({
-						format: formatOf.get(name) ?? {},
-						publicRows,
-						asValues: name === plan.label || !findsBounds,
-					});
+					const isLabel = name === plan.label;
+					const options = { format: formatOf.get(name) ?? {}, publicRows, asValues: isLabel || !findsBounds };
+					const column = new ColumnTally(options);
+					const whole = isLabel && drawn !== undefined ? new ColumnTally(options) : undefined;
+					if (isLabel) everyLabel = whole ?? column;
 					columns.set(name, column);
-					readers.set(name, (cell) => column.add(cell));
+					readers.set(name, (cell, isDrawn) => {
+						if (isDrawn) column.add(cell);
+						whole?.add(cell);
+					});
 				} else if (declared.kind !== "ignored") {
 					const codeOfCell = codeOf({ ...declared, name }, formatOf.get(name));
 					readable.set(name, 0);
@@ -123,15 +132,17 @@ export async function withUndescribedFile<T>(
 				}
 			}
 			await pass(readers, drawn?.isDrawn);
-			const again = plan.columns.flatMap(({ name }) => {
+			const again = plan.columns.flatMap(({ name }): [string, CellReader][] => {
 				const read = columns.get(name)!.secondPass();
-				return read === undefined ? [] : [[name, read] as const];
+				return read === undefined ? [] : [[name, (cell, isDrawn) => isDrawn && read(cell)]];
 			});
 			await pass(new Map(again), drawn?.isDrawn);
 			const ofColumns = table.columns.flatMap(({ name, warning }) => (readers.has(name) && warning) || []);
 			return {
 				rows,
 				columns,
+				allRows,
+				labelKinds: everyLabel?.kinds,
 				readable,
 				formats: toRestate,
 				warnings: [...(table.warnings ?? []), ...ofColumns, ...warnings],

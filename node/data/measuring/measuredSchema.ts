@@ -26,7 +26,10 @@ export function schemaOf(
 	findings: Findings,
 	maxCategories = MAX_CATEGORIES,
 ): DatasetSchema | undefined {
-	const label = labelOf(labelName, declared.get(labelName), findings.get(labelName));
+	const label =
+		labelName === undefined
+			? { kind: "none" as const }
+			: labelOf(labelName, declared.get(labelName), findings.get(labelName));
 	const others = header.filter((column) => column !== labelName && column !== person);
 	const columns = others.flatMap((column) => {
 		const found = findings.get(column);

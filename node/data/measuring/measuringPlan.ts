@@ -19,7 +19,8 @@ export type Declaration =
 export interface MeasuringRequest {
 	/** Names of all columns, in the file's order. */
 	readonly header: readonly string[];
-	readonly label: string;
+	/** Undefined if the label is derived, so that every column is measured as a feature. */
+	readonly label: string | undefined;
 	readonly declared: ReadonlyMap<string, Declaration>;
 	/** The person column, if the person is the unit of privacy. It is never measured. */
 	readonly person?: string | undefined;
@@ -76,7 +77,9 @@ export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
 
 	const columnsFor = (names: readonly string[], withBounds: boolean): MeasuredColumn[] => {
 		// Gaussian releases compose by the sum of 1 / z^2. The label has half of it, and the features share the rest.
-		const groups = [declared.has(label) ? [] : [label], names].filter(({ length }) => length > 0);
+		const groups = [label === undefined || declared.has(label) ? [] : [label], names].filter(
+			({ length }) => length > 0,
+		);
 		const findsBounds = (name: string): boolean => withBounds && (name === label || !isCodeName(name));
 		return groups.flatMap((group) => {
 			const releases = group.length + group.filter(findsBounds).length;

@@ -82,6 +82,9 @@ export function formOf({ dataset, datasets, members }: Surroundings, typed: Type
 	);
 	form.ask("text", "description", "Purpose", "", "Shown to approvers.");
 	form.choose("data.set", "Dataset", datasets, String);
+	// Expressions need named columns that the node can read.
+	if ("columns" in (dataset.records as DatasetSchema).features)
+		form.ask("text", "data.where", "Cohort", "", "An SQL condition, such as age > 50. Empty for all rows.");
 	const techniques = members > 1 ? Object.keys(TECHNIQUES) : ["differential_privacy"];
 	const technique = form.choose("technique", "Technique", techniques, (name) => TECHNIQUES[name]!);
 	if (technique === "query") askQuery(form, dataset);
@@ -90,10 +93,11 @@ export function formOf({ dataset, datasets, members }: Surroundings, typed: Type
 	return { groups: form.groups, fields, file: jobFile(fields, form.fixed) };
 }
 
-/** Updates a field. Changing the dataset or column clears the bounds and edges entered for the old one. */
+/** Updates a field. Changing the dataset or column clears what was entered for the old one. */
 export function withTyped(typed: Typed, key: string, text: string): Typed {
 	const { "query.bounds": _bounds, "query.by.edges": _edges, ...others } = typed;
-	return { ...(key === "data.set" || key.endsWith(".column") ? others : typed), [key]: text };
+	if (key === "data.set") return { ...others, "data.where": "", [key]: text };
+	return { ...(key.endsWith(".column") ? others : typed), [key]: text };
 }
 
 function askTraining(form: Form, dataset: Surroundings["dataset"], sites: number): void {
@@ -131,6 +135,14 @@ function askTraining(form: Form, dataset: Surroundings["dataset"], sites: number
 		"In rounds. Frequent evaluation is noisier.",
 	);
 	askPrivacy(form, "privacy", person !== undefined);
+	if (person !== undefined)
+		form.ask(
+			"number",
+			"privacy.rowsPerPerson",
+			"Rows per person",
+			isTrees ? 32 : 8,
+			"At most this many are averaged in a round. More cost time, not privacy.",
+		);
 	form.fixed["privacy.mechanism"] = "distributed_gaussian";
 	if (isTrees) return;
 	form.ask(

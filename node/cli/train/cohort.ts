@@ -1,0 +1,108 @@
+/** Applies `--where`, `--derive`, `--label` and `--features` to a registered schema. It reads no record. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { compileDerivation, readableColumns } from "../../../src/data/derivation/compile.ts";
+import { derivedFeature } from "../../../src/data/derivation/derivedFeature.ts";
+import { effectiveSchema, labelName } from "../../../src/data/derivation/effectiveSchema.ts";
+import { quotedName, quotedText } from "../../../src/data/expressions/syntax.ts";
+import { tokensOf } from "../../../src/data/expressions/tokens.ts";
+import { type DerivationKeys, derivationKeys } from "../../../src/data/features/derivationKeys.ts";
+import { type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
+import { caseless, normalText } from "../../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { checkValue } from "../../../src/yaml/issues.ts";
+import { cohortKeysOf, derivedColumnOf, shortConditionOf } from "../jobs/derivationArguments.ts";
+import { badDeclaration, type TrainOptions } from "./options.ts";
+
+type CohortFlags = Pick<TrainOptions, "label" | "where" | "derive" | "features">;
+
+export function hasCohortFlags({ where, derive, features }: CohortFlags): boolean {
+	return (where ?? derive ?? features) !== undefined;
+}
+
+/** Returns the label if it is a column of the file, and undefined if it is derived. */
+export function fileLabel({ label, derive = [] }: CohortFlags): string | undefined {
+	return derive.some((text) => caseless(derivedColumnOf(text).name) === caseless(label)) ? undefined : label;
+}
+
+/** Whether a schema can only be used with other flags, or the flags with another schema. */
+export function isCohortError(error: unknown): error is AlthingError {
+	return error instanceof AlthingError && /^(?:data\.bad_derivation|expression\.)/.test(error.code);
+}
+
+/**
+ * Returns the schema that the model is trained with. Without a cohort flag or another label, it is `registered`.
+ * @throws AlthingError `usage.invalid`, `train.bad_declaration`, `data.bad_derivation`, `expression.*`
+ */
+export function trainedSchema(registered: DatasetSchema, flags: CohortFlags): DatasetSchema {
+	const label = normalText(flags.label) === labelName(registered) ? undefined : flags.label;
+	if (label === undefined && !hasCohortFlags(flags)) return registered;
+	try {
+		const columns = [...readableColumns(registered), ...derivedColumns(registered, flags)];
+		const where = flags.where?.map((text) => asExpression(text, columns));
+		const keys = checked({ ...cohortKeysOf({ ...flags, where }), label, features: flags.features });
+		return effectiveSchema(registered, keys, "model");
+	} catch (error) {
+		if (!isCohortError(error)) throw error;
+		// The messages name the keys of a job file.
+		const message = error.message
+			.replace(/^data\.derive\./, "--derive ")
+			.replace(/\bdata\.(?=where|derive|label|features)/g, "--");
+		throw new AlthingError(error.code, message, error.facts);
+	}
+}
+
+function checked(keys: object): DerivationKeys {
+	return checkValue(keys, derivationKeys, { code: "usage.invalid", root: "flags" });
+}
+
+/** @throws AlthingError `train.bad_declaration` for a number or a date without bounds */
+function derivedColumns(from: DatasetSchema, { derive }: CohortFlags): readonly FeatureColumn[] {
+	const { derive: columns } = checked(cohortKeysOf({ derive }));
+	if (columns === undefined) return [];
+	const { derived } = compileDerivation({ from, columns });
+	return columns.map((column) => {
+		const { type } = derived.get(column.name)!;
+		if (column.bounds !== undefined || (type.kind !== "number" && type.kind !== "date"))
+			return derivedFeature(column, type);
+		throw badDeclaration(
+			column.name,
+			`a derived ${type.kind} needs public bounds. Write --derive "${column.name}:MIN..MAX=${column.expression}"`,
+		);
+	});
+}
+
+/** Rewrites `column=value` and `column:min..max` in SQL. Other conditions are SQL already. */
+function asExpression(text: string, columns: readonly FeatureColumn[]): string {
+	const short = shortConditionOf(text, columns);
+	const column = columns.find(({ name }) => caseless(name) === caseless(short?.name ?? ""));
+	if (short === undefined || column === undefined) return text;
+	const [name, value] = [quotedName(column.name), normalText(short.value)];
+	const literal = (given: string) => (column.kind === "number" ? given : quotedText(given.trim()));
+	if (short.sign === ":") {
+		const ends = value.split("..");
+		return ends.length === 2 ? `${name} between ${ends.map(literal).join(" and ")}` : text;
+	}
+	if (column.kind !== "yes-no") return `${name} = ${literal(value)}`;
+	const { yes, no } = wordsOf(column);
+	const isAmong = (words: readonly string[]) => words.map(caseless).includes(caseless(value));
+	return isAmong(yes) || isAmong(no) ? `${name} = ${isAmong(yes)}` : text;
+}
+
+/**
+ * Returns the columns of a header that the cohort flags name. It needs no schema, so it works before one is measured.
+ * @throws AlthingError `usage.invalid`, `expression.*`
+ */
+export function namedColumns(header: readonly string[], flags: CohortFlags): Set<string> {
+	const { where = [], derive = [], features = [] } = flags;
+	const columns = header.map((name) => ({ name }));
+	const namesIn = (text: string) =>
+		tokensOf(text).flatMap(({ kind, value }) => (kind === "word" || kind === "name" ? [value] : []));
+	const named = new Set(
+		[
+			...features,
+			...where.flatMap((text) => shortConditionOf(text, columns)?.name ?? namesIn(text)),
+			...derive.flatMap((text) => namesIn(String(derivedColumnOf(text).expression))),
+		].map(caseless),
+	);
+	return new Set(header.filter((name) => named.has(caseless(name))));
+}

@@ -1,0 +1,133 @@
+/** Plans the measurement of a file without a schema, and rejects what would fail after its charge. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { isIdentifierName } from "../../data/describing/identifiers.ts";
+import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";
+import { rehearseColumns } from "../../data/measuring/findings.ts";
+import { schemaOf } from "../../data/measuring/measuredSchema.ts";
+import { type Declaration, type MeasuringPlan, planMeasuring } from "../../data/measuring/measuringPlan.ts";
+import { fileLabel, isCohortError, namedColumns, trainedSchema } from "./cohort.ts";
+import { badDeclaration, declarationsOf, noColumn, type TrainOptions } from "./options.ts";
+import type { Run } from "./run.ts";
+import { askDeclarations, CAUTION_SIGMAS, openColumns, tooFewRecords } from "./smallTable.ts";
+import { sharesOf } from "./trainingJob.ts";
+
+/**
+ * With counts this many standard deviations too high, the estimated schema yields about the largest possible
+ * model.
+ */
+export const LUCKY_SIGMAS = 3;
+
+/**
+ * Returns the measuring plan, asking the operator if the file is too small. Charges nothing.
+ * @throws AlthingError `train.*`, `data.*`, `expression.*`
+ */
+export async function planned(
+	{ options, out }: Run,
+	name: string,
+	file: UndescribedFile,
+): Promise<{ readonly plan: MeasuringPlan; readonly tallies: FileTallies }> {
+	const { header, publicRows } = file;
+	const { person, output } = options;
+	const label = fileLabel(options);
+	if (label !== undefined && !header.includes(label)) throw noColumn(label, header);
+	const declared = declarationsOf(options, header);
+	const named = namedColumns(header, options);
+	requireFeatures(
+		header.filter((column) => column !== person),
+		label,
+		declared,
+	);
+	const request = { header, label, person, declared, publicRows, ...sharesOf(options, true).schema };
+	// A large table is measured whole, so that later runs can reuse its schema with other features.
+	if (options.features !== undefined && planMeasuring(request).isSmall)
+		for (const column of header)
+			if (column !== label && !named.has(column) && !declared.has(column))
+				declared.set(column, { kind: "ignored" });
+	for (;;) {
+		const plan = planMeasuring(request);
+		const tallies = await file.tally(plan);
+		requireUsable(plan, tallies);
+		const open = openColumns(plan, tallies, named);
+		if (open.length === 0) {
+			if (schemaOf(name, plan, rehearseColumns(plan, tallies, LUCKY_SIGMAS)) === undefined)
+				throw noFeatures();
+			requireCohort(schemaOf(name, plan, rehearseColumns(plan, tallies, CAUTION_SIGMAS)), options);
+			return { plan, tallies };
+		}
+		const isTerminal = process.stdin.isTTY === true && process.stderr.isTTY === true && !out.json;
+		if (!isTerminal) throw await tooFewRecords(name, plan, tallies, { open, output });
+		for (const [column, declaration] of await askDeclarations(label, open)) declared.set(column, declaration);
+	}
+}
+
+/**
+ * Rejects, before the charge, cohort flags that the measured schema would probably not support.
+ * @param expected a rehearsed schema, which must not leave this function
+ */
+function requireCohort(expected: DatasetSchema | undefined, options: TrainOptions): void {
+	try {
+		if (expected !== undefined) trainedSchema(expected, options);
+	} catch (error) {
+		if (!isCohortError(error)) throw error;
+		const advice =
+			"If a column or category is too rare to be found privately, or is read as the wrong kind, declare it with --bounds or --categories.";
+		throw new AlthingError(error.code, `${error.message}\n${advice}`, error.facts);
+	}
+}
+
+/** @throws AlthingError `data.duplicate_column`, `train.no_features` */
+function requireFeatures(
+	header: readonly string[],
+	label: string | undefined,
+	declared: ReadonlyMap<string, Declaration>,
+): void {
+	const used = header.filter(
+		(name) =>
+			name === label ||
+			(declared.has(name) ? declared.get(name)?.kind !== "ignored" : !isIdentifierName(name)),
+	);
+	const twice = used.find((name, place) => used.indexOf(name) !== place);
+	if (twice !== undefined)
+		throw new AlthingError("data.duplicate_column", `The header names column "${twice}" twice. Rename one.`, {
+			column: twice,
+		});
+	if (used.every((name) => name === label)) throw noFeatures();
+}
+
+function noFeatures(): AlthingError {
+	return new AlthingError(
+		"train.no_features",
+		"No column is left to learn from, apart from the label, identifiers and row numbers.",
+	);
+}
+
+/**
+ * Rejects, before the charge, a file that would later fail registration.
+ * @throws AlthingError `train.bad_declaration`, `data.*`
+ */
+function requireUsable(plan: MeasuringPlan, tallies: FileTallies): void {
+	const { label } = plan;
+	const { allRows: rows, readable, labelKinds: kinds } = tallies;
+	for (const [column, count] of readable) {
+		if (count === 0) throw badDeclaration(column, "no cell of the column holds such a value");
+		if (column === label && count < rows)
+			throw badDeclaration(
+				column,
+				`${rows - count} of ${rows} labels are missing or do not fit it. Complete it, or remove these records`,
+			);
+	}
+	if (label === undefined || kinds === undefined) return;
+	if (kinds.missing > 0)
+		throw new AlthingError(
+			"data.missing_label",
+			`Label "${label}" is missing in ${kinds.missing} of ${rows} records. Label or remove them. If a word such as NA is a class, list all classes with --categories.`,
+			{ column: label },
+		);
+	if (kinds.number < rows && rehearseColumns(plan, tallies, -LUCKY_SIGMAS).get(label)?.kind === "number")
+		throw new AlthingError(
+			"data.not_numeric",
+			`Label "${label}" is not a number in ${rows - kinds.number} of ${rows} records. Correct or remove them, or list all classes with --categories.`,
+			{ column: label },
+		);
+}
