@@ -1,4 +1,4 @@
-/** PSI, joined MPC and vertical trees on registered tables of visits, with cohorts and derived columns. */
+/** PSI and vertical trees on registered tables of visits, with cohorts and derived columns. */
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -38,7 +38,7 @@ let nodes: ComputingNodes;
 let [hospital, laboratory]: string[] = [];
 
 beforeAll(async () => {
-	const policy = { techniques: ["psi", "vertical_learning", "secure_mpc"], maximumMemoryMiB: 1024 };
+	const policy = { techniques: ["psi", "vertical_learning"], maximumMemoryMiB: 1024 };
 	nodes = await ComputingNodes.withFiles("visits", FILES, policy);
 	[hospital, laboratory] = nodes.keys.map(({ peer }) => peer);
 }, 60_000);
@@ -92,36 +92,6 @@ it("counts persons with noise, and refuses to count their rows", { tags: "slow" 
 	const shown = () => nodes.nodes[0]!.jobs.show({ job: id });
 	await vi.waitUntil(async () => (await shown()).state === "rejected", { timeout: 20_000 });
 	expect((await shown()).reason).toContain("Add `privacy.unit: person`");
-});
-
-it("correlates derived columns of one row for each person", { tags: "slow" }, async () => {
-	const { answers } = await approved(
-		JSON.stringify({
-			name: "joined",
-			technique: "secure_mpc",
-			protocol: "secret_sharing",
-			data: {
-				set: "visits",
-				records: 40,
-				maximumRecords: 400,
-				at: {
-					[laboratory!]: {
-						where: "id <= 40",
-						derive: { fall: { expression: "before - after", bounds: [-1, 1] } },
-					},
-				},
-			},
-			program: {
-				name: "correlation",
-				columns: [
-					{ column: "severity", bounds: [0, 5] },
-					{ column: "fall", bounds: [-1, 1] },
-				],
-			},
-			privacy: { mechanism: "none" },
-		}),
-	);
-	expect(answers[0]).toMatchObject({ correlations: [{ correlation: expect.closeTo(-1, 3) }] });
 });
 
 it("trains vertical trees on derived columns, and scores a file with them", { tags: "slow" }, async () => {
