@@ -43,7 +43,7 @@ export function dataUsed(
 }
 
 /** The fact `derivation`, if the schema has one. */
-export function derivationEntry(
+function derivationEntry(
 	description: DatasetSchema | undefined,
 ): Pick<FactsOf<"data.used">, "derivation"> {
 	const derivation = derivationFacts(description);

@@ -8,11 +8,15 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { collectRecords } from "../../../src/data/collect.ts";
 import { unlabelled } from "../../../src/data/columnOrder.ts";
+import { computedCodes, featureComputation } from "../../../src/data/derivation/modelInputs.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { normalizedKey } from "../../../src/data/keys/keyForms.ts";
-import { type DatasetSchema, prepare } from "../../../src/data/schema.ts";
+import { type DatasetSchema, isEffective, prepare } from "../../../src/data/schema.ts";
 import { alignmentOf } from "../../../src/techniques/psi/alignment.ts";
 import {
 	addPartScores,
+	type Codes,
 	probabilitiesOf,
 	type VerticalTreesModel,
 } from "../../../src/techniques/vertical/trees/model.ts";
@@ -22,6 +26,7 @@ import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";
 import { type RowsOptions, tableOpener } from "../data/tableFile.ts";
+import { formatsFor, inputSchema } from "./inputSchemas.ts";
 
 interface ScoreOptions extends Omit<RowsOptions, "stated" | "mapping"> {
 	/** Returns the formats and the mapping declared for a file with the part's schema. */
@@ -53,7 +58,7 @@ function modelOf(job: JobDetail): VerticalTreesModel {
 }
 
 /**
- * Scores a file with one organization's trees.
+ * Scores every record of a file with one organization's trees, whether or not it is in the job's cohort.
  * @param number the part's number, from 1
  * @param path a file in the registered format, with or without its label
  * @throws AlthingError `usage.invalid`, or `data.*` if the file does not match the part's schema
@@ -71,11 +76,11 @@ export async function scoreFile(
 			"usage.invalid",
 			`--part must be from 1 to ${parts.length}. See althing job show.`,
 		);
-	const { key, ...unkeyed } = part.description;
-	const description = { ...unlabelled(unkeyed), key };
+	const description = fileSchema(part.description);
 	const declared = await formatsOf?.(part.description);
+	const stated = isEffective(part.description) ? formatsFor(description, declared?.stated) : declared?.stated;
 	const dataset = await withScratchFolder(async (folder) => {
-		const openTable = await tableOpener(path, folder, description, { ...options, ...declared });
+		const openTable = await tableOpener(path, folder, description, { ...options, ...declared, stated });
 		const source = await openTable();
 		return collectRecords(source, description).finally(() => source.close());
 	});
@@ -83,12 +88,39 @@ export async function scoreFile(
 	prepare(dataset, description);
 	const outputs = intercept.length;
 	const scores = new Float64Array(dataset.rows * outputs);
-	addPartScores(part, dataset, scores);
+	addPartScores(part, featureCodes(part.description, dataset), scores);
 	const records = (dataset.keys ?? []).map((key, row) => ({
 		key,
 		scores: [...scores.subarray(row * outputs, (row + 1) * outputs)],
 	}));
 	return { job: job.id, part: number, records };
+}
+
+/** Returns the schema that reads a part's key, and its features or the columns that they are computed from. */
+function fileSchema(part: DatasetSchema): DatasetSchema {
+	const { key } = part;
+	const { ignore = [], ...read } = isEffective(part)
+		? inputSchema(part)
+		: unlabelled({ ...part, key: undefined });
+	const keys = keyColumnsOf(part);
+	return { ...read, key, ignore: ignore.filter((name) => !keys.includes(name)) };
+}
+
+/** @param inputs read with {@link fileSchema} */
+function featureCodes(part: DatasetSchema, inputs: Codes): Codes {
+	if (!isEffective(part)) return inputs;
+	const { rows, features } = inputs;
+	const computation = featureComputation(part);
+	const width = computation.inputs.length;
+	const columnAt = (place: number) => new Float64Array(rows).map((_, row) => features[row * width + place]!);
+	const given = new Map(computation.inputs.map(({ name }, place) => [name, columnAt(place)]));
+	const codes = computedCodes(computation, given, rows);
+	const columns = columnsOf(part.features).map(({ name }) => codes.get(name)!);
+	const { length } = columns;
+	return {
+		rows,
+		features: new Float64Array(rows * length).map((_, at) => columns[at % length]![Math.floor(at / length)]!),
+	};
 }
 
 /**
