@@ -12,6 +12,7 @@ import { computedCodes, featureComputation } from "../../../src/data/derivation/
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { normalizedKey } from "../../../src/data/keys/keyForms.ts";
+import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { type DatasetSchema, isEffective, prepare } from "../../../src/data/schema.ts";
 import { alignmentOf } from "../../../src/techniques/psi/alignment.ts";
 import {
@@ -76,9 +77,11 @@ export async function scoreFile(
 			"usage.invalid",
 			`--part must be from 1 to ${parts.length}. See althing job show.`,
 		);
-	const description = fileSchema(part.description);
+	const description = scoredSchema(part.description);
 	const declared = await formatsOf?.(part.description);
-	const stated = isEffective(part.description) ? formatsFor(description, declared?.stated) : declared?.stated;
+	const stated = isEffective(part.description)
+		? formatsFor(fileSchema(description, declared?.mapping), declared?.stated)
+		: declared?.stated;
 	const dataset = await withScratchFolder(async (folder) => {
 		const openTable = await tableOpener(path, folder, description, { ...options, ...declared, stated });
 		const source = await openTable();
@@ -97,7 +100,7 @@ export async function scoreFile(
 }
 
 /** Returns the schema that reads a part's key, and its features or the columns that they are computed from. */
-function fileSchema(part: DatasetSchema): DatasetSchema {
+function scoredSchema(part: DatasetSchema): DatasetSchema {
 	const { key } = part;
 	const { ignore = [], ...read } = isEffective(part)
 		? inputSchema(part)
@@ -106,7 +109,7 @@ function fileSchema(part: DatasetSchema): DatasetSchema {
 	return { ...read, key, ignore: ignore.filter((name) => !keys.includes(name)) };
 }
 
-/** @param inputs read with {@link fileSchema} */
+/** @param inputs read with {@link scoredSchema} */
 function featureCodes(part: DatasetSchema, inputs: Codes): Codes {
 	if (!isEffective(part)) return inputs;
 	const { rows, features } = inputs;

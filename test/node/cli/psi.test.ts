@@ -83,3 +83,14 @@ it("uses the protocol that --protocol names, and stores multi_party as shares_of
 		"Leave out --protocol",
 	);
 });
+
+it("gives each side its cohort, and protects the persons of a dataset that has any", () => {
+	const options = { delta: 1e-6, data: "p", tell: "both", count: true, epsilon: 1 } as const;
+	const spec = checkAnyJob(psiSpecOf({ ...options, where: "age > 50", theirWhere: "stay > 7" }, two, true));
+	expect(spec).toMatchObject({
+		data: { at: { [own!]: { where: "age > 50" }, [harbor!]: { where: "stay > 7" } } },
+		privacy: { unit: "person" },
+	});
+	expect(psiSpecOf(options, two).data).not.toHaveProperty("at");
+	expect(psiSpecOf(options, two).privacy).not.toHaveProperty("unit");
+});

@@ -79,12 +79,14 @@ it("compares the registered schema, and names the columns that differ", () => {
 	);
 });
 
-it("refuses the keys where each organization has its own columns", () => {
+it("refuses a label where each organization has its own columns", () => {
 	const job = `name: joined
 technique: secure_mpc
 protocol: secret_sharing
-data: { set: admissions, records: 20, where: age > 50 }
+data: { set: admissions, records: 20, label: age }
 program: { name: correlation, columns: [{ column: a, bounds: [0, 1] }, { column: b, bounds: [0, 1] }] }
 privacy: { mechanism: none }`;
-	expect(() => parseAnyJob(job, "job.yaml")).toThrow(/data\.where cannot be combined with data\.records/);
+	expect(() => parseAnyJob(job, "job.yaml")).toThrow(
+		/data\.label and data\.features cannot be combined with data\.records/,
+	);
 });
