@@ -43,9 +43,7 @@ export function dataUsed(
 }
 
 /** The fact `derivation`, if the schema has one. */
-function derivationEntry(
-	description: DatasetSchema | undefined,
-): Pick<FactsOf<"data.used">, "derivation"> {
+function derivationEntry(description: DatasetSchema | undefined): Pick<FactsOf<"data.used">, "derivation"> {
 	const derivation = derivationFacts(description);
 	return derivation.length === 0 ? {} : { derivation };
 }
