@@ -10,7 +10,7 @@ import type { z } from "zod";
 import type { DatasetSchema } from "../../data/schema.ts";
 import type { QueryRecords } from "../queries/records.ts";
 import type { FieldName } from "./circuit.ts";
-import type { PersonKeys } from "./programs/common/countedRows.ts";
+import type { PersonKeys } from "./countedRows.ts";
 import type { Revealed } from "./revealed.ts";
 import type { StageCircuit } from "./stageCircuit.ts";
 

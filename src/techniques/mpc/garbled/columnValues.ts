@@ -4,7 +4,7 @@ import type { z } from "zod";
 import { clamp } from "../../queries/localVector.ts";
 import { numberOf, type QueryRecords, rowFilter } from "../../queries/records.ts";
 import type { boundsSchema, whereSchema } from "../../queries/spec.ts";
-import { countedRows, oneCell, type PersonKeys } from "../programs/common/countedRows.ts";
+import { countedRows, oneCell, type PersonKeys } from "../countedRows.ts";
 
 export const VALUE_BITS = 24;
 /** The quantized value of the upper bound. The lower bound is 0. */

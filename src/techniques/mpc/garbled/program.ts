@@ -2,7 +2,7 @@
 
 import type { z } from "zod";
 import type { QueryRecords } from "../../queries/records.ts";
-import type { PersonKeys } from "../programs/common/countedRows.ts";
+import type { PersonKeys } from "../countedRows.ts";
 import type { Revealed } from "../revealed.ts";
 import type { ProgramCircuit } from "./programCircuit.ts";
 

@@ -5,7 +5,7 @@ import { clamp, rangeOf } from "../../../queries/localVector.ts";
 import { columnNamed, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
 import { boundsSchema, columnName } from "../../../queries/spec.ts";
 import { upperPairs } from "../../arithmetic/semidefinite.ts";
-import { countedRows, oneCell } from "./countedRows.ts";
+import { countedRows, oneCell } from "../../countedRows.ts";
 import { capOf, deviationOf, type GroupLimits, type GroupQuery } from "./recordGroups.ts";
 import { type Moments, momentBits, momentInputs } from "./validatedMoments.ts";
 

@@ -17,8 +17,8 @@ import {
 import { axisOf } from "../../../queries/tables.ts";
 import { boundedInputs, sumOf } from "../../arithmetic/bounds.ts";
 import type { Numbers } from "../../arithmetic/numbers.ts";
+import { countedRows, type PersonKeys } from "../../countedRows.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
-import { countedRows, type PersonKeys } from "./countedRows.ts";
 
 /** The keys shared by programs on groups of records. */
 export const groupKeys = {

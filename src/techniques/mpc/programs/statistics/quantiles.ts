@@ -16,9 +16,9 @@ import { boundsSchema, columnName } from "../../../queries/spec.ts";
 import { countInputs } from "../../arithmetic/bounds.ts";
 import { type Bits, isAtLeast } from "../../arithmetic/comparison.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";
+import { countedRows, oneCell, type PersonKeys } from "../../countedRows.ts";
 import type { Program } from "../../program.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
-import { countedRows, oneCell, type PersonKeys } from "../common/countedRows.ts";
 import { capOf, groupKeys } from "../common/recordGroups.ts";
 import { CELLS, cellsOfRanks, cumulativeCounts } from "./rankSearch.ts";
 

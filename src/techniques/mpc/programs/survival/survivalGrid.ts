@@ -4,7 +4,7 @@
  */
 
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import { countedRows } from "../common/countedRows.ts";
+import { countedRows } from "../../countedRows.ts";
 import type { SurvivalChoice } from "./survivalKeys.ts";
 
 /** An exact job divides its steps until all groups together have about this many cells. */

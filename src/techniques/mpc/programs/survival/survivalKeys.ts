@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { categoricalSchema, columnName } from "../../../queries/spec.ts";
-import type { PersonKeys } from "../common/countedRows.ts";
+import type { PersonKeys } from "../../countedRows.ts";
 import { groupKeys } from "../common/recordGroups.ts";
 
 const MAX_INTERVALS = 512;

@@ -14,10 +14,10 @@ import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records
 import { type Condition, whereSchema } from "../../../queries/spec.ts";
 import { boundedInputs } from "../../arithmetic/bounds.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";
+import { countedRows, oneCell, type PersonKeys } from "../../countedRows.ts";
 import { MAX_SHARED_ROWS, requireRoom, sharedRowCap } from "../../recordCaps.ts";
 import { type Revealed, ROUNDING_TRACE } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
-import { countedRows, oneCell, type PersonKeys } from "../common/countedRows.ts";
 import { type Measure, measures } from "../common/localMoments.ts";
 import { deviationOf } from "../common/recordGroups.ts";
 

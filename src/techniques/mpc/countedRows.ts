@@ -1,7 +1,7 @@
 /** The rows that a program uses, person by person. */
-import type { Dataset } from "../../../../data/dataset.ts";
-import { contributedRows, matchingRows, type RowLimits } from "../../../../data/persons/contributions.ts";
-import { type ContributionChoice, contributionBoundsOf } from "../../../../jobs/keys/contributionBounds.ts";
+import type { Dataset } from "../../data/dataset.ts";
+import { contributedRows, matchingRows, type RowLimits } from "../../data/persons/contributions.ts";
+import { type ContributionChoice, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 
 /** What a program needs to know about persons. It follows from the job's schema and `privacy` section. */
 export interface PersonKeys {
