@@ -5,7 +5,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { DerivationKeys } from "../../src/data/features/derivationKeys.ts";
 import { jobKeysIn } from "../../src/learning/formats/derivationJson.ts";
 import { importLayersModel, weightFilesOf } from "../../src/learning/formats/layersModelImport.ts";
-import { derivationInOnnx, importOnnx } from "../../src/learning/formats/onnx.ts";
+import { derivationInOnnx, importOnnx } from "../../src/learning/formats/onnx/onnx.ts";
 import { importSafetensors } from "../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { stringify } from "yaml";
 import { importLayersModel } from "../../src/learning/formats/layersModelImport.ts";
-import { importOnnx } from "../../src/learning/formats/onnx.ts";
+import { importOnnx } from "../../src/learning/formats/onnx/onnx.ts";
 import { importSafetensors } from "../../src/learning/formats/safetensors.ts";
 import { type Run, runCli } from "../node/cli/cli.ts";
 import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";

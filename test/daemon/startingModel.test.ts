@@ -6,7 +6,7 @@ import { stringify } from "yaml";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { prepare } from "../../src/data/schema.ts";
-import { exportOnnx } from "../../src/learning/formats/onnx.ts";
+import { exportOnnx } from "../../src/learning/formats/onnx/onnx.ts";
 import { softmaxRegression } from "../../src/learning/model.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { runCli } from "../node/cli/cli.ts";

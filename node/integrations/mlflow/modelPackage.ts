@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import { graphColumns } from "../../../src/learning/formats/onnxRecords.ts";
+import { graphColumns } from "../../../src/learning/formats/onnx/onnxRecords.ts";
 import type { ModelDetail } from "../../api/jobs/models.ts";
 
 /** The model's folder within a run's artifacts. */

@@ -10,7 +10,7 @@ import {
 	type ModelCardFacts,
 	modelCardMarkdown,
 } from "../../../src/learning/formats/modelCard.ts";
-import { exportOnnx } from "../../../src/learning/formats/onnx.ts";
+import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
 import { recordsJson } from "../../../src/learning/formats/recordsJson.ts";
 import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";

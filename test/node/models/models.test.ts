@@ -10,7 +10,7 @@ import type { FinishedRound } from "../../../node/models/recordedModels.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { prepare } from "../../../src/data/schema.ts";
 import { importLayersModel } from "../../../src/learning/formats/layersModelImport.ts";
-import { importOnnx } from "../../../src/learning/formats/onnx.ts";
+import { importOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
 import { importSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import { initialParameters, parameterCount, parametersHash } from "../../../src/learning/model.ts";
 import { initialOptimizerState } from "../../../src/learning/optimizer.ts";

@@ -6,7 +6,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { StartingModels } from "../../../node/models/startingModels.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";
-import { exportOnnx } from "../../../src/learning/formats/onnx.ts";
+import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
 import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import {
 	initialParameters,

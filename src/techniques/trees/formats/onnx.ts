@@ -17,8 +17,8 @@ import {
 	recordInputs,
 	recordOutput,
 	writeCodes,
-} from "../../../learning/formats/onnxRecords.ts";
-import { OnnxWriter } from "../../../learning/formats/onnxWriter.ts";
+} from "../../../learning/formats/onnx/onnxRecords.ts";
+import { OnnxWriter } from "../../../learning/formats/onnx/onnxWriter.ts";
 import type { TreeModel } from "../model/treeModel.ts";
 import { ensembleOf, type ListedNode, type Test } from "./ensemble.ts";
 

@@ -14,7 +14,7 @@ import { FeatureEncoder, inputCount } from "../../../../src/data/features/featur
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { loadTfjs } from "../../../../src/learning/engine/tfjsBackend.ts";
 import { exportLayersModel } from "../../../../src/learning/formats/layersModel.ts";
-import { exportOnnx } from "../../../../src/learning/formats/onnx.ts";
+import { exportOnnx } from "../../../../src/learning/formats/onnx/onnx.ts";
 import { recordsJson } from "../../../../src/learning/formats/recordsJson.ts";
 import { linearRegression, logisticRegression, parameterCount } from "../../../../src/learning/model.ts";
 import { exportTreesOnnx } from "../../../../src/techniques/trees/formats/onnx.ts";

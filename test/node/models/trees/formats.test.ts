@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { codesOf } from "../../../../node/models/rows.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
-import { importOnnx } from "../../../../src/learning/formats/onnx.ts";
+import { importOnnx } from "../../../../src/learning/formats/onnx/onnx.ts";
 import { exportTreesOnnx } from "../../../../src/techniques/trees/formats/onnx.ts";
 import { exportXgboost } from "../../../../src/techniques/trees/formats/xgboost.ts";
 import { TREE_KINDS } from "../../../../src/techniques/trees/job/treeJob.ts";

@@ -9,7 +9,7 @@ import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/sch
 import { loadTfjs } from "../../../../src/learning/engine/tfjsBackend.ts";
 import { exportLayersModel } from "../../../../src/learning/formats/layersModel.ts";
 import { importLayersModel } from "../../../../src/learning/formats/layersModelImport.ts";
-import { exportOnnx, importOnnx } from "../../../../src/learning/formats/onnx.ts";
+import { exportOnnx, importOnnx } from "../../../../src/learning/formats/onnx/onnx.ts";
 import { recordsJson } from "../../../../src/learning/formats/recordsJson.ts";
 import {
 	linearRegression,

@@ -12,7 +12,7 @@ import {
 import { loadTfjs } from "../../../../src/learning/engine/tfjsBackend.ts";
 import { exportLayersModel } from "../../../../src/learning/formats/layersModel.ts";
 import { importLayersModel } from "../../../../src/learning/formats/layersModelImport.ts";
-import { exportOnnx, importOnnx } from "../../../../src/learning/formats/onnx.ts";
+import { exportOnnx, importOnnx } from "../../../../src/learning/formats/onnx/onnx.ts";
 import { exportSafetensors, importSafetensors } from "../../../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../../../src/learning/formats/trainedModel.ts";
 import { type Model, parameterCount, parseModel } from "../../../../src/learning/model.ts";

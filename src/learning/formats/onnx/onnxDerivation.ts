@@ -1,10 +1,10 @@
 /** ONNX nodes that compute a model's features from the registered columns (data/derivation/modelInputs.ts). */
 
-import type { Computation } from "../../data/derivation/modelInputs.ts";
-import type { ReadColumn } from "../../data/features/cellCodes.ts";
-import { MAX_DERIVED_MAGNITUDE } from "../../data/features/derivationKeys.ts";
-import type { FeatureColumn } from "../../data/features/featureColumns.ts";
-import { FLOAT } from "../engine/onnxProtobuf.ts";
+import type { Computation } from "../../../data/derivation/modelInputs.ts";
+import type { ReadColumn } from "../../../data/features/cellCodes.ts";
+import { MAX_DERIVED_MAGNITUDE } from "../../../data/features/derivationKeys.ts";
+import type { FeatureColumn } from "../../../data/features/featureColumns.ts";
+import { FLOAT } from "../../engine/onnxProtobuf.ts";
 import { writeExactCells } from "./onnxCells.ts";
 import { ExpressionWriter } from "./onnxExpressions.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";

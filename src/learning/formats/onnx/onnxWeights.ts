@@ -2,9 +2,9 @@
  * Converts weights between our layout and ONNX's. ONNX stores convolution kernels as [filters, channels,
  * height, width], and recurrent gates transposed and in a different order.
  */
-import type { Layer, LayerOf } from "../layers.ts";
-import type { Model, ParameterSlot } from "../model.ts";
-import { sizeOf } from "../shapes.ts";
+import type { Layer, LayerOf } from "../../layers.ts";
+import type { Model, ParameterSlot } from "../../model.ts";
+import { sizeOf } from "../../shapes.ts";
 
 /**
  * Our index of each gate, listed in ONNX order: update, reset, candidate for GRU, and input, output, forget,

@@ -7,9 +7,9 @@
  *
  * A model with derived features takes the registered columns that they read, with numbers in float64.
  */
-import { featureComputation } from "../../data/derivation/modelInputs.ts";
-import { columnsOf, type Features } from "../../data/features/featureColumns.ts";
-import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
+import { featureComputation } from "../../../data/derivation/modelInputs.ts";
+import { columnsOf, type Features } from "../../../data/features/featureColumns.ts";
+import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
 import {
 	DOUBLE,
 	FLOAT,
@@ -17,10 +17,10 @@ import {
 	OPERATOR_SET,
 	TEXT,
 	TEXT_OPERATOR_SET,
-} from "../engine/onnxProtobuf.ts";
-import type { Model } from "../model.ts";
-import { needsDerivation } from "./derivationJson.ts";
-import { type DescribedRecords, outputNames } from "./describedRecords.ts";
+} from "../../engine/onnxProtobuf.ts";
+import type { Model } from "../../model.ts";
+import { needsDerivation } from "../derivationJson.ts";
+import { type DescribedRecords, outputNames } from "../describedRecords.ts";
 import { writeCells } from "./onnxCells.ts";
 import { type FeatureCodes, writeDerivation } from "./onnxDerivation.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";

@@ -2,7 +2,7 @@
  * ONNX nodes that convert ISO dates to day counts. Other date formats depend on the file, so they cause an
  * inference error.
  */
-import { FLOAT, INT64 } from "../engine/onnxProtobuf.ts";
+import { FLOAT, INT64 } from "../../engine/onnxProtobuf.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
 /** Days of the year before each month; January is the first. */

@@ -6,13 +6,13 @@
  * Our images are [height, width, channels], so a model read from a file takes its records in that
  * order, and the rows of the first dense layer after a flattening are put in order.
  */
-import { floatValues, invalidOnnx, type OnnxGraph, type OnnxNode } from "../engine/onnxProtobuf.ts";
-import type { Layer } from "../layers.ts";
-import { parseModel, type Task } from "../model.ts";
-import { chainShapes, type TensorShape, windowsOf } from "../shapes.ts";
+import { floatValues, invalidOnnx, type OnnxGraph, type OnnxNode } from "../../engine/onnxProtobuf.ts";
+import type { Layer } from "../../layers.ts";
+import { parseModel, type Task } from "../../model.ts";
+import { chainShapes, type TensorShape, windowsOf } from "../../shapes.ts";
+import { joinTensors, type TrainedModel } from "../trainedModel.ts";
 import { ACTIVATION_OPERATORS } from "./onnxGraph.ts";
 import { DEPTHWISE_ORDER, FROM_CONVOLUTION_ORDER, transposed } from "./onnxWeights.ts";
-import { joinTensors, type TrainedModel } from "./trainedModel.ts";
 
 /** Operators that do not affect a trained model's predictions. */
 const TRANSPARENT = new Set(["Identity", "Dropout"]);

@@ -2,10 +2,10 @@
  * Writes a model as an ONNX inference graph. Records are flat on input. Within the graph, images are [batch,
  * channels, height, width] and sequences are [batch, steps, features].
  */
-import { INT64, type OnnxAttributes, OPERATOR_SET } from "../engine/onnxProtobuf.ts";
-import type { Layer, LayerOf, PoolingLayer } from "../layers.ts";
-import { type Model, parameterViews } from "../model.ts";
-import { chainShapes, inputShapeOf, projectionOf, type TensorShape, windowsOf } from "../shapes.ts";
+import { INT64, type OnnxAttributes, OPERATOR_SET } from "../../engine/onnxProtobuf.ts";
+import type { Layer, LayerOf, PoolingLayer } from "../../layers.ts";
+import { type Model, parameterViews } from "../../model.ts";
+import { chainShapes, inputShapeOf, projectionOf, type TensorShape, windowsOf } from "../../shapes.ts";
 import { CONVOLUTION_ORDER, DEPTHWISE_ORDER, gatesToOnnx, transposed } from "./onnxWeights.ts";
 import { OnnxWriter } from "./onnxWriter.ts";
 

@@ -8,7 +8,7 @@ import {
 	type OnnxTensor,
 	onnxNode,
 	textTensor,
-} from "../engine/onnxProtobuf.ts";
+} from "../../engine/onnxProtobuf.ts";
 
 export class OnnxWriter {
 	readonly nodes: OnnxNode[] = [];

@@ -15,9 +15,9 @@ import {
 	invalidOnnx,
 	type OnnxGraph,
 	type OnnxNode,
-} from "../engine/onnxProtobuf.ts";
-import { type Model, outputUnits, parameterCount, parameterLayout, parseModel } from "../model.ts";
-import { DERIVATION_KEY } from "./derivationJson.ts";
+} from "../../engine/onnxProtobuf.ts";
+import { type Model, outputUnits, parameterCount, parameterLayout, parseModel } from "../../model.ts";
+import { DERIVATION_KEY } from "../derivationJson.ts";
 import {
 	type DescribedRecords,
 	describedRecordsSchema,
@@ -25,7 +25,8 @@ import {
 	RECORDS_KEY,
 	recordMetadata,
 	unitOf,
-} from "./describedRecords.ts";
+} from "../describedRecords.ts";
+import { requireLayers, requireTrainedModel, type TrainedModel } from "../trainedModel.ts";
 import { importOnnxChain } from "./onnxChain.ts";
 import { ModelWriter } from "./onnxGraph.ts";
 import {
@@ -37,7 +38,6 @@ import {
 	writeFeatures,
 } from "./onnxRecords.ts";
 import { weightFromOnnx } from "./onnxWeights.ts";
-import { requireLayers, requireTrainedModel, type TrainedModel } from "./trainedModel.ts";
 
 const MODEL = "althing.model";
 

@@ -5,10 +5,10 @@ import {
 	missingCodesOf,
 	missingCodeValues,
 	type ReadColumn,
-} from "../../data/features/cellCodes.ts";
-import { type FeatureColumn, isLenient, wordsOf } from "../../data/features/featureColumns.ts";
-import { DOUBLE, FLOAT, INT64 } from "../engine/onnxProtobuf.ts";
-import { BLANKS, type CellRule, cellRules } from "./cellPatterns.ts";
+} from "../../../data/features/cellCodes.ts";
+import { type FeatureColumn, isLenient, wordsOf } from "../../../data/features/featureColumns.ts";
+import { DOUBLE, FLOAT, INT64 } from "../../engine/onnxProtobuf.ts";
+import { BLANKS, type CellRule, cellRules } from "../cellPatterns.ts";
 import { writeDays } from "./onnxDates.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 

@@ -1,7 +1,7 @@
 /** The operators of expressions (data/expressions/README.md) as ONNX nodes, in float64 with NaN for null. */
-import { QUOTIENT_LIMIT } from "../../data/expressions/evaluate.ts";
-import type { Operator, Step } from "../../data/expressions/expression.ts";
-import { DOUBLE, INT64 } from "../engine/onnxProtobuf.ts";
+import { QUOTIENT_LIMIT } from "../../../data/expressions/evaluate.ts";
+import type { Operator, Step } from "../../../data/expressions/expression.ts";
+import { DOUBLE, INT64 } from "../../engine/onnxProtobuf.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
 const ONE_TO_ONE = {
