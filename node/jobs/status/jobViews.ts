@@ -4,7 +4,7 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { personNotice } from "../../../src/jobs/keys/keyedPersons.ts";
+import { personNotice } from "../../../src/jobs/keyedPersons.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";

@@ -13,7 +13,7 @@ import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { gather } from "../../../src/data/dataset.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import { listedRecords } from "../../../src/jobs/keys/keyedPersons.ts";
+import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
 import type { LocalJob, LocalOutcome, LocalRecords } from "../../../src/jobs/localJob.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { StreamedPart } from "../../../src/jobs/passes.ts";

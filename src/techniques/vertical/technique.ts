@@ -2,8 +2,8 @@
 
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { keyedGuarantee } from "../../jobs/keyedPersons.ts";
 import { choicesIn } from "../../jobs/keys/columnChoices.ts";
-import { keyedGuarantee } from "../../jobs/keys/keyedPersons.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";

@@ -7,9 +7,9 @@ import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { keyedUnitKeys } from "../../jobs/keyedPersons.ts";
 import { modelColumnKeys, requireValidChoices } from "../../jobs/keys/columnChoices.ts";
 import { jobDescription, jobName, minimumSurvivors, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
-import { keyedUnitKeys } from "../../jobs/keys/keyedPersons.ts";
 import { alignedKeys, maximumRecords } from "../psi/alignment.ts";
 
 const norm = z.number().positive().max(1e3);

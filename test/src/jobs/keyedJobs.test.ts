@@ -7,7 +7,7 @@ import { checkAnyJob } from "../../../src/catalog/specification.ts";
 import { derivationOf, disclosureOf } from "../../../src/catalog/techniques.ts";
 import { MAX_DERIVATION_LENGTH } from "../../../src/data/features/derivationKeys.ts";
 import { registeredSchemaShape } from "../../../src/data/schema.ts";
-import { listedRecords } from "../../../src/jobs/keys/keyedPersons.ts";
+import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
 import { charter, keys } from "../../node/jobs/judging.ts";
 
 const [us, them, third] = keys.map(({ peer }) => peer) as [string, string, string];

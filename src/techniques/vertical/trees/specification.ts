@@ -4,8 +4,8 @@ import { z } from "zod";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { keyedUnitKeys } from "../../../jobs/keyedPersons.ts";
 import { minimumSurvivors, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
-import { keyedUnitKeys } from "../../../jobs/keys/keyedPersons.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import { requireConsistentData, verticalJobSchema } from "../verticalSpec.ts";
 

@@ -2,8 +2,8 @@
 
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { keyedGuarantee } from "../../../jobs/keyedPersons.ts";
 import { choicesIn } from "../../../jobs/keys/columnChoices.ts";
-import { keyedGuarantee } from "../../../jobs/keys/keyedPersons.ts";
 import { hashedParticipation, type Participation } from "../../../jobs/participation.ts";
 import type { SumPlan } from "../../../jobs/sumRounds.ts";
 import type { Technique } from "../../../jobs/technique.ts";

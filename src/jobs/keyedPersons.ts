@@ -3,10 +3,10 @@
  * the guarantee covers a person's rows at one organization.
  */
 import { z } from "zod";
-import { isKeyedByPerson } from "../../data/features/keyColumns.ts";
-import type { OwnRecords, Unfit } from "../ownRecords.ts";
-import type { JobTraits, PrivacyGuarantee } from "../traits.ts";
-import { privacyUnit, type UnitChoice } from "./privacyUnit.ts";
+import { isKeyedByPerson } from "../data/features/keyColumns.ts";
+import { privacyUnit, type UnitChoice } from "./keys/privacyUnit.ts";
+import type { OwnRecords, Unfit } from "./ownRecords.ts";
+import type { JobTraits, PrivacyGuarantee } from "./traits.ts";
 
 /** The keys under `privacy` of such a job with noise. */
 export const keyedUnitKeys = {
