@@ -1,5 +1,5 @@
 /** A sample of the replay audit (test/replay): cases of every technique, with one neighbor each. */
-import { beforeAll, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import { ALL_CASES } from "../replay/cases/allCases.ts";
 import type { CaseReport } from "../replay/harness/audit.ts";
@@ -17,6 +17,8 @@ const SAMPLED = new RegExp(
 		"homomorphic/sum",
 		"evaluation",
 		"althing train/measured schema",
+		"person/(network, single site|trees, (single site|streamed and sampled)|evaluation|two sites, query)",
+		"person/(mpc, histogram|homomorphic, sum|psi, count|(split network|vertical trees), other party)",
 	].join("|")})$`,
 );
 
@@ -37,20 +39,30 @@ it.each(ALL_CASES.filter(({ name }) => SAMPLED.test(name)).map(({ name }) => nam
 	},
 );
 
-it.each(
+describe.each(
 	ALL_TECHNIQUES.map(({ name, modelKinds = [] }, index) => [[name, ...modelKinds].join(" "), index] as const),
-)("has a differentially private case of %s", (_, index) => {
-	expect(reports.some(({ techniques, mechanisms }) => techniques.includes(index) && mechanisms > 0)).toBe(
-		true,
-	);
+)("%s", (_, index) => {
+	const noised = () => reports.filter(({ mechanisms }) => mechanisms > 0);
+
+	it("has a differentially private case", () => {
+		const perRecord = noised().filter(({ personTechniques }) => personTechniques.length === 0);
+		expect(perRecord.flatMap(({ techniques }) => techniques)).toContain(index);
+	});
+
+	it("has a case in which a person moves the input of a mechanism", () => {
+		const moved = noised().filter(({ largestRatio }) => largestRatio > 0);
+		expect(moved.flatMap(({ personTechniques }) => personTechniques)).toContain(index);
+	});
 });
 
 it("finds the faults that are planted as controls", async () => {
-	const [displaced, counted] = await replayAudit("--controls");
+	const [displaced, counted, perRow] = await replayAudit("--controls");
 	expect(displaced?.largestRatio).toBeCloseTo(Math.SQRT2, 2);
 	expect(displaced?.findings[0]?.what[0]).toMatch(/moves by 1\.41\d sensitivities/);
 	expect(counted?.findings[0]?.what).toEqual([
 		expect.stringMatching(/^- node 0 data\.show\.warnings\.0 = \d+ records$/),
 		expect.stringMatching(/^\+ node 0 data\.show\.warnings\.0 = \d+ records$/),
 	]);
+	expect(perRow?.largestRatio).toBeGreaterThan(10);
+	expect(perRow?.findings[0]?.what[0]).toMatch(/^the input of "update" at node 0 moves by/);
 }, 300_000);

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { Mechanism } from "../../src/privacy/mechanisms/recording.ts";
 import { compareTapes } from "./harness/distances.ts";
 import { distinguishing, Facts } from "./harness/facts.ts";
+import { compareLoss } from "./harness/privacyLoss.ts";
 import { Tape } from "./harness/tape.ts";
 
 const SUM: Mechanism = { name: "sum", sensitivity: 5, norm: "l2", parameter: 10 };
@@ -78,6 +79,48 @@ describe("a replay", () => {
 		expect(before.length).toBeGreaterThan(35);
 		expect(before.length).toBeLessThan(85);
 		expect([...after]).toEqual([0, ...before.map((row) => row + 1)]);
+	});
+
+	it("samples the same persons, and always the added one, even if all first rows are equal", () => {
+		const sample = (tape: Tape, persons: number[][]) => {
+			const features = Float32Array.from(persons.flat());
+			let rows = 0;
+			const starts = Uint32Array.from([0, ...persons.map(({ length }) => (rows += length))]);
+			return [...tape.sample({ features, labels: new Float32Array(rows), rows }, 0.3, starts)];
+		};
+		const persons = Array.from({ length: 200 }, (_, i) => [0, i]);
+		const recorded = new Tape(() => 0);
+		const before = sample(recorded, persons);
+		const after = sample(new Tape(() => 0, { of: recorded, movesShares: false }), [[0, -1, -1], ...persons]);
+		expect(before.length).toBeGreaterThan(35);
+		expect(before.length).toBeLessThan(85);
+		expect(after).toEqual([0, ...before.map((person) => person + 1)]);
+	});
+});
+
+describe("the privacy loss of a person at two nodes", () => {
+	// The analytic Gaussian mechanism needs a noise multiplier of 3.7306 here (Balle and Wang 2018).
+	const promise = { epsilon: 1, delta: 1e-5 };
+	const lossOf = (mechanism: Mechanism) => {
+		const [recorded, replayed] = [0, 1].map((input) => {
+			let node = 0;
+			const tape = new Tape(() => node);
+			for (; node < 2; node++) tape.mechanism(mechanism, [input], () => 0);
+			return tape;
+		});
+		return compareLoss(recorded!, replayed!, [promise]);
+	};
+
+	it("composes where each node adds its own noise", () => {
+		const parameter = Math.SQRT2 * 3.7306;
+		expect(lossOf({ ...SUM, parameter }).largestRatio).toBeCloseTo(1, 2);
+		expect(lossOf({ ...SUM, parameter: 1.02 * parameter }).violations).toEqual([]);
+		expect(lossOf({ ...SUM, parameter: 0.98 * parameter }).violations).toHaveLength(1);
+	});
+
+	it("doubles under shared noise that was sized for one node", () => {
+		const share = { ...SUM, isShare: true, parameter: 3.7306 };
+		expect(lossOf(share).largestRatio).toBeCloseTo(2, 1);
 	});
 });
 

@@ -1,7 +1,9 @@
 import type { Case } from "./case.ts";
 import { cohortCases } from "./cohorts.ts";
 import { modeCases } from "./modes.ts";
-import { personCases } from "./persons.ts";
+import { personKeyedCases } from "./persons/keyed.ts";
+import { personStatisticsCases } from "./persons/statistics.ts";
+import { personTrainingCases } from "./persons/training.ts";
 import { shippedJobCases } from "./shippedJobs.ts";
 import { trainCases } from "./train.ts";
 
@@ -9,6 +11,8 @@ export const ALL_CASES: readonly Case[] = [
 	...shippedJobCases,
 	...modeCases,
 	...cohortCases,
-	...personCases,
+	...personTrainingCases,
+	...personStatisticsCases,
+	...personKeyedCases,
 	...trainCases,
 ];

@@ -99,28 +99,30 @@ const INSURERS = ["public", "private"];
 /**
  * Gives each row of a table to a person, with up to 199 more rows that are borrowed from other persons. Most persons
  * have few rows, and a person's rows are not adjacent. The column `insurer` is for a value that only one person has.
+ * A keyed table's key, which is its first column, names the person.
  */
 export function withPersons(tables: Tables): Tables {
 	return async (node) => {
 		const { description, header, rows, ...table } = await tables(node);
-		const { features } = description;
+		const { features, key } = description;
+		const firstValue = key === undefined ? 0 : 1;
 		if (!("columns" in features)) throw new Error(`${description.name} has no named columns.`);
 		const insurer = { name: "insurer", kind: "category", values: INSURERS } as const;
 		const random = seededRandomForTests(node + 100);
 		const visits = rows.map((_, i) => (i === 1 ? MAX_VISITS : Math.floor(MAX_VISITS ** (random() ** 3))));
 		const visitOf = (person: number, visit: number): Row => [
-			`person ${node}-${person}`,
+			key === undefined ? `person ${node}-${person}` : rows[person]![0]!,
 			INSURERS[person % 2]!,
-			...rows[(person + 7 * visit) % rows.length]!,
+			...rows[(person + 7 * visit) % rows.length]!.slice(firstValue),
 		];
 		return {
 			...table,
 			description: {
 				...description,
-				person: "patient",
+				person: key ?? "patient",
 				features: { ...features, columns: [...features.columns, insurer] },
 			},
-			header: ["patient", "insurer", ...header],
+			header: [key ?? "patient", "insurer", ...header.slice(firstValue)],
 			rows: Array.from({ length: MAX_VISITS }, (_, visit) =>
 				visits.flatMap((count, person) => (visit < count ? [visitOf(person, visit)] : [])),
 			).flat(),

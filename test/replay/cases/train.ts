@@ -10,7 +10,7 @@ import { TABLE_FILE } from "../harness/nodes.ts";
 import type { Run } from "../harness/run.ts";
 import { nodeContext } from "../process/nodeContext.ts";
 import { type Case, caseOf } from "./case.ts";
-import { clinic } from "./tables.ts";
+import { clinic, type Tables, withPersons } from "./tables.ts";
 
 /** The command's own output is for the operator, who has the file. @returns why it was refused, if it was */
 async function train(run: Run, flags: readonly string[]): Promise<string | undefined> {
@@ -38,7 +38,7 @@ async function train(run: Run, flags: readonly string[]): Promise<string | undef
 }
 
 /** @param attempts flags of each run of the command; the last must succeed */
-function trainCase(name: string, label: "class" | "number", ...attempts: readonly string[][]): Case {
+function trainCase(name: string, tables: Tables, ...attempts: readonly string[][]): Case {
 	const act: Case["act"] = async (run) => {
 		let refusal: string | undefined;
 		for (const flags of attempts) refusal = await train(run, flags);
@@ -46,14 +46,23 @@ function trainCase(name: string, label: "class" | "number", ...attempts: readonl
 	};
 	// The rounded number of records is a public input of the whole command.
 	const only = /^(?!across)/;
-	return caseOf(`althing train/${name}`, clinic(label), act, { members: 1, isRegistered: false, only });
+	const mustMove = attempts.flat().includes("--person");
+	return caseOf(name, tables, act, { members: 1, isRegistered: false, only, mustMove });
 }
 
 /** Enough for a schema of a hundred records. */
 const GENEROUS = ["--epsilon", "40"];
 
+const TREES = ["--model", "boosted_trees"];
+const PER_PERSON = [...GENEROUS, "--person", "patient"];
+const [classes, numbers] = [clinic(), clinic("number")];
+const [visits, numberVisits] = [withPersons(classes), withPersons(numbers)];
+
 export const trainCases: readonly Case[] = [
-	trainCase("measured schema", "class", GENEROUS),
-	trainCase("after a refusal", "class", ["--epsilon", "0.5"], GENEROUS),
-	trainCase("regression by trees", "number", [...GENEROUS, "--model", "boosted_trees"]),
+	trainCase("althing train/measured schema", classes, GENEROUS),
+	trainCase("althing train/after a refusal", classes, ["--epsilon", "0.5"], GENEROUS),
+	trainCase("althing train/regression by trees", numbers, [...GENEROUS, ...TREES]),
+	trainCase("person/althing train, measured schema", visits, PER_PERSON),
+	trainCase("person/althing train, after a refusal", visits, [...PER_PERSON, "--epsilon", "0.5"], PER_PERSON),
+	trainCase("person/althing train, regression by trees", numberVisits, [...PER_PERSON, ...TREES]),
 ];

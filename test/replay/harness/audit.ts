@@ -9,7 +9,7 @@ import { distinguishing } from "./facts.ts";
 import type { MlflowListener } from "./mlflow.ts";
 import { addOrRemove, keepingIntersection, type Pair, type Split } from "./neighbours.ts";
 import { type Nodes, register } from "./nodes.ts";
-import { addedAtTwoNodes, addedPerson, personSite } from "./personNeighbours.ts";
+import { addedAtTwoNodes, addedPerson, keyedPerson, personSite } from "./personNeighbours.ts";
 import { compareLoss } from "./privacyLoss.ts";
 import { Run } from "./run.ts";
 
@@ -114,9 +114,11 @@ export class Audit {
 
 	async #newPairs(audited: Case): Promise<Pair[]> {
 		const { tables, changed, isJoined, sites } = audited;
-		if ((await tables(changed)).description.person === undefined)
+		const { person, key } = (await tables(changed)).description;
+		if (person === undefined)
 			return await this.#splitting(audited, changed, isJoined ? keepingIntersection : addOrRemove);
 		const first = await this.#splitting(audited, changed, personSite);
+		if (key !== undefined) return keyedPerson(first, isJoined);
 		if (sites === 1) return addedPerson(first);
 		return addedAtTwoNodes(first, await this.#splitting(audited, changed + 1, personSite));
 	}

@@ -1,6 +1,5 @@
 /** Pairs of datasets that differ in all rows of one person, at one node or at two. */
-import type { Row, Table } from "../cases/tables.ts";
-import { firstUnits } from "../cases/tables.ts";
+import { firstUnits, type Row, type Table } from "../cases/tables.ts";
 import { inMidStep, type Pair, type Split } from "./neighbours.ts";
 
 const ADDED_ROWS = 1000;
@@ -32,12 +31,7 @@ export async function personSite(table: Table, split: Split): Promise<PersonSite
 		if (found === undefined) throw new Error(`The node refuses an extreme row in ${table.description.name}.`);
 		ids.set(found.heldOut > heldOut ? "held-out" : "training", id);
 	}
-	const withPerson = (part: Part, rows: Rows): Table => {
-		const added = Array.from({ length: ADDED_ROWS }, (_, i) =>
-			extremeRow(table, ids.get(part)!, rows === "equal" ? 0 : i),
-		);
-		return { ...dataset, rows: interleaved(added, dataset.rows) };
-	};
+	const withPerson = (part: Part, rows: Rows) => withRowsOf(dataset, ids.get(part)!, rows);
 	return { dataset, withPerson };
 }
 
@@ -63,11 +57,33 @@ export function addedAtTwoNodes(first: PersonSite, second: PersonSite): Pair[] {
 	return [pair("training", "training"), pair("training", "held-out"), pair("held-out", "held-out")];
 }
 
+/**
+ * Neighbours of a keyed table, whose first person is at every node.
+ * @param isJoined the job discloses the intersection, so that person's rows are replaced instead of added
+ */
+export function keyedPerson({ dataset: all, withPerson }: PersonSite, isJoined: boolean): Pair[] {
+	const id = all.rows[0]![0]!;
+	const others = { ...all, rows: all.rows.filter(([key]) => key !== id) };
+	const common = (["equal", "varied"] as const).map(
+		(rows): Pair => ({
+			name: `common person with 1,000 ${rows} extreme rows`,
+			dataset: isJoined ? all : others,
+			neighbour: withRowsOf(others, id, rows),
+			steps: isJoined ? 2 : 1,
+		}),
+	);
+	if (!isJoined) return common;
+	const name = "person with 1,000 equal extreme rows outside the intersection";
+	return [...common, { name, dataset: all, neighbour: withPerson("training", "equal"), steps: 1 }];
+}
+
 /** The added person comes first, which moves everybody else, and their rows are spread over the file. */
-function interleaved(added: readonly Row[], others: readonly Row[]): Row[] {
-	return Array.from({ length: Math.max(added.length, others.length) }, (_, i) =>
-		[added[i], others[i]].filter((row) => row !== undefined),
-	).flat();
+function withRowsOf(table: Table, id: string, kind: Rows): Table {
+	const added = Array.from({ length: ADDED_ROWS }, (_, i) => extremeRow(table, id, kind === "equal" ? 0 : i));
+	const rows = Array.from({ length: Math.max(ADDED_ROWS, table.rows.length) }, (_, i) =>
+		[added[i], table.rows[i]].filter((row) => row !== undefined),
+	);
+	return { ...table, rows: rows.flat() };
 }
 
 /**

@@ -13,7 +13,8 @@ import type { Tape } from "./tape.ts";
 /** A value that leaves the nodes: the sum of all shares, or what one node noises alone. */
 interface Release {
 	readonly moved: Float64Array;
-	variance: number;
+	/** Of each node that adds noise. */
+	readonly variances: number[];
 }
 
 /**
@@ -25,9 +26,11 @@ export function compareLoss(
 	replayed: Tape,
 	promises: readonly Pick<PrivacyGuarantee, "epsilon" | "delta">[],
 ): Distances {
-	const measured = releasesOf(recorded, replayed).map(({ moved, variance }) =>
-		Math.sqrt(moved.reduce((sum, gap) => sum + gap * gap, 0) / variance),
-	);
+	const measured = releasesOf(recorded, replayed).map(({ moved, variances }) => {
+		// A participant can subtract its own share from a sum.
+		const unknown = variances.length > 1 ? variances.slice(1) : variances;
+		return Math.sqrt(total(moved.map((gap) => gap * gap)) / total(unknown));
+	});
 	const promised = promises.map(
 		({ epsilon, delta }) =>
 			1 / calibrateNoiseMultiplier({ epsilon, delta, samplingProbability: 1, steps: 1 }),
@@ -44,11 +47,15 @@ function releasesOf(recorded: Tape, replayed: Tape): Release[] {
 	for (const [node, calls] of recorded.calls)
 		for (const [index, { mechanism, input }] of calls.entries()) {
 			const key = `${mechanism.isShare ? "all" : node}/${index}`;
-			const release = releases.get(key) ?? { moved: new Float64Array(input.length), variance: 0 };
+			const release = releases.get(key) ?? { moved: new Float64Array(input.length), variances: [] };
 			releases.set(key, release);
-			release.variance += mechanism.parameter ** 2;
+			release.variances.push(mechanism.parameter ** 2);
 			const after = replayed.calls.get(node)![index]!.input;
 			for (const [i, value] of input.entries()) release.moved[i]! += after[i]! - value;
 		}
 	return [...releases.values()];
+}
+
+function total(terms: Iterable<number>): number {
+	return [...terms].reduce((sum, term) => sum + term, 0);
 }
