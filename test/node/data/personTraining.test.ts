@@ -89,7 +89,8 @@ async function beforeNoise(spec: ResolvedJobSpec, { data, job }: Table, isStream
 			inputs.set(name, { sensitivity, values: [...(inputs.get(name)?.values ?? []), ...Array.from(input)] });
 			return draw();
 		},
-		sample: ({ rows }) => Int32Array.from({ length: rows }, (_, i) => i),
+		sample: ({ rows }, _, personStarts) =>
+			new Int32Array(personStarts ? personStarts.length - 1 : rows).map((_, i) => i),
 	});
 	try {
 		let history: CorrelationHistory | undefined;

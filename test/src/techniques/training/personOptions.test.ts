@@ -50,7 +50,8 @@ async function beforeNoise(unit: "record" | "person", { privacy, training, ...ot
 			inputs.push(...Array.from(input));
 			return draw();
 		},
-		sample: ({ rows }) => Int32Array.from({ length: rows }, (_, i) => i),
+		sample: ({ rows }, _, personStarts) =>
+			new Int32Array(personStarts ? personStarts.length - 1 : rows).map((_, i) => i),
 	});
 	await (spec.training.schedule === "gossip" ? site.ownModel(0, state) : site.contribute(0, state));
 	await reportLoss(
