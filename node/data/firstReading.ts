@@ -14,6 +14,7 @@ import {
 	heldSplitOf,
 	heldUnitOf,
 } from "../trainers/heldRecords.ts";
+import type { SketchedRecords } from "./accounts/sketchStore.ts";
 import { type Sketch, sketchOfDigests } from "./overlap/sketch.ts";
 import type { RegisteredDataset } from "./registered.ts";
 import type { StreamSettings } from "./sources/location.ts";
@@ -52,8 +53,8 @@ interface TableReading extends ReadingContext {
 	readonly location: StreamedSet["location"];
 	/** Stream the dataset regardless of its size. */
 	readonly stream: boolean;
-	/** Finds the datasets that share person ids with a sketch. */
-	readonly withSamePersons: (sketch: Sketch) => Promise<readonly { readonly dataset: string }[]>;
+	/** Finds the versions of datasets that share person ids with a sketch. */
+	readonly withSamePersons: (sketch: Sketch) => Promise<readonly SketchedRecords[]>;
 }
 
 interface HeldReading extends ReadingContext {

@@ -6,6 +6,7 @@ import { toHex } from "../../crypto/encoding/cbor.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { isLegacySplit, type SplitKind } from "../../src/data/split/split.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
+import type { SketchedRecords } from "./accounts/sketchStore.ts";
 import { publicSizes } from "./publicSize.ts";
 import { type RegisteredDataset, scaledSplit, splitKind, splitOf } from "./registered.ts";
 
@@ -72,15 +73,20 @@ export function twinOf(
 /**
  * Finds the registration whose split by person a dataset continues. Under its key, every id keeps its side whatever
  * happens to the rows. A table without the same ids may have the same persons under new pseudonyms.
- * @param matches the datasets that share person ids with the new one
+ * @param matches the versions that share person ids with the new one. A replaced version does not count, because its
+ *   successor may have other pseudonyms.
  */
 export function samePersonsAs(
 	name: string,
-	matches: readonly { readonly dataset: string }[],
+	matches: readonly SketchedRecords[],
 	registered: readonly RegisteredDataset[],
 ): RegisteredDataset | undefined {
-	const names = new Set(matches.map(({ dataset }) => dataset));
-	const found = registered.filter((other) => names.has(other.name) && splitKind(other) === "person");
+	const found = registered.filter((other) =>
+		matches.some(
+			({ dataset, content, person }) =>
+				dataset === other.name && content === other.content && person === other.description.person,
+		),
+	);
 	return found.find((other) => other.name === name) ?? found[0];
 }
 

@@ -110,9 +110,9 @@ export class RecordIndex {
 		return { matches: [...matches.values()], uncompared };
 	}
 
-	/** Finds the datasets of which some version shares person ids with a sketch. */
-	async withSamePersons({ persons }: Sketch): Promise<Match[]> {
-		const matches: Match[] = [];
+	/** Finds the versions of datasets, current or replaced, that share person ids with a sketch. */
+	async withSamePersons({ persons }: Sketch): Promise<SketchedRecords[]> {
+		const matches: SketchedRecords[] = [];
 		if (persons === undefined) return matches;
 		for await (const { ids, ...match } of this.#sketches.persons())
 			if (sharesPersons(ids, persons)) matches.push(match);

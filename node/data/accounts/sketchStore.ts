@@ -110,12 +110,12 @@ export class SketchStore {
 	}
 
 	/** Yields the person ids of each version that has them. */
-	async *persons(): AsyncGenerator<
-		Pick<SketchedRecords, "dataset" | "account"> & { readonly ids: PersonSketch }
-	> {
-		for await (const [, { dataset, account, persons }] of this.#sketches.entries())
-			if (persons !== undefined)
-				yield { dataset, account, ids: { ...persons, digests: new Float64Array(bufferOf(persons.digests)) } };
+	async *persons(): AsyncGenerator<SketchedRecords & { readonly ids: PersonSketch }> {
+		for await (const [, { dataset, account, content, person, persons }] of this.#sketches.entries()) {
+			if (persons === undefined) continue;
+			const ids = { ...persons, digests: new Float64Array(bufferOf(persons.digests)) };
+			yield { dataset, account, content, person, ids };
+		}
 	}
 
 	/** Deletes the sampled cells of every dataset registered under a name or an account. Safe to repeat. */

@@ -128,6 +128,19 @@ it("starts a new split if a name's ids are all replaced", { tags: "slow" }, asyn
 	expect(identityOf("renamed")).toEqual([account, expect.not.stringMatching(`^${split}$`)]);
 });
 
+it("does not continue the split of new pseudonyms with the old ones", { tags: "slow" }, async () => {
+	await add("recoded", visits(range(6000, 50)));
+	await datasets.remove({ name: "recoded" });
+	await add("recoded", visits(range(7000, 50)));
+	await add("oldIds", visits(range(6000, 50)));
+	const [account, split] = identityOf("recoded");
+	expect(identityOf("oldIds")[0]).toBe(account);
+	expect(identityOf("oldIds")[1]).not.toBe(split);
+	await datasets.remove({ name: "recoded" });
+	await add("recoded", visits(range(6000, 50)));
+	expect(identityOf("recoded")).toEqual(identityOf("oldIds"));
+});
+
 it("recognizes the same file with and without its person, and warns without", { tags: "slow" }, async () => {
 	const lines = visits([...range(4000, 60), ...range(4000, 60)]);
 	const byRow = await add("rows", lines, { description: { ...SCHEMA, ignore: ["patient_id"] } });
