@@ -9,7 +9,7 @@ export interface OwnRecords {
 	readonly heldOutRows: number;
 	/**
 	 * If the schema names a person, the rounded number of rows. One person can change it, so only a job without DP may
-	 * use it, and must disclose it.
+	 * use it, and must disclose it. The memory estimate of any job uses its next power of two.
 	 */
 	readonly publicRows?: number | undefined;
 	readonly description: DatasetSchema;

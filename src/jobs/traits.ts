@@ -111,7 +111,7 @@ export interface PrivacyGuarantee {
 	readonly filterEpsilon?: number;
 	/** Present if the unit of privacy is the person. */
 	readonly person?: PersonBounds | undefined;
-	/** Whether the unit of privacy is an organization's whole contribution, which includes every person in it. */
+	/** Whether the unit of privacy is an organization's whole contribution. Its epsilon is not one per person. */
 	readonly coversOrganization?: boolean;
 }
 

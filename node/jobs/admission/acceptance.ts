@@ -20,6 +20,7 @@ import {
 	unitRefusalByPolicy,
 	unmetUnitRule,
 } from "../../../src/jobs/keys/unitRules.ts";
+import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { Passes } from "../../../src/jobs/passes.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
@@ -163,6 +164,8 @@ interface Judgement {
 		| {
 				readonly trainingRows: number;
 				readonly heldOutRows: number;
+				/** See `OwnRecords`. */
+				readonly publicRows?: number | undefined;
 				readonly description: DatasetSchema;
 				readonly columns?: readonly string[];
 				/** Present if the dataset is streamed from its source. */
@@ -313,16 +316,34 @@ export function refusalByExactResults({
 	);
 }
 
+/** Up to this number of rows, the memory estimate for a dataset with persons does not depend on them. */
+const MIN_ESTIMATED_ROWS = 2 ** 14;
+
+/**
+ * Returns the rows to estimate memory for. A job loads all rows of each person, so counting persons would let a wide
+ * job exhaust the node's memory. Other members see the estimate, so rows are rounded up to a power of two.
+ */
+function rowsToLoad({
+	trainingRows,
+	heldOutRows,
+	publicRows,
+}: Pick<OwnRecords, "trainingRows" | "heldOutRows" | "publicRows">): number {
+	const units = trainingRows + heldOutRows;
+	if (publicRows === undefined) return units;
+	return 2 ** Math.ceil(Math.log2(Math.max(MIN_ESTIMATED_ROWS, units, publicRows)));
+}
+
 export function refusalByMemory(
 	{ spec, policy, dataset: registered }: Pick<Judgement, "spec" | "policy" | "dataset">,
 	plan: JobPlan,
 	{ participants }: Participation,
 ): Refusal | undefined {
-	const { trainingRows = 0, heldOutRows = 0, stream, description: own } = registered(spec.data.set) ?? {};
+	const dataset = registered(spec.data.set);
+	const { stream, description: own } = dataset ?? {};
 	const description = own && (spec.data.description ?? own);
 	const unfed = stream?.refusal(plan.passes);
 	if (unfed !== undefined) return refusalBy(unfed, "data.cannot_stream");
-	const rows = stream === undefined ? trainingRows + heldOutRows : 0;
+	const rows = dataset === undefined || stream !== undefined ? 0 : rowsToLoad(dataset);
 	const columns = description === undefined ? 0 : inputCount(description);
 	const bytes = plan.footprintBytes({ rows, columns, participants }) + (stream?.bytes ?? 0);
 	const allowed = policy.maximumMemoryMiB * 2 ** 20;

@@ -8,7 +8,7 @@ import type { Account } from "../../../src/privacy/budget/account.ts";
 import type { Cost } from "../../../src/privacy/budget/balances.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import type { AccountUnit } from "../../../src/privacy/budget/records.ts";
-import { acceptsUnit, type Protected, withUnit } from "../../../src/privacy/budget/units.ts";
+import { acceptsUnit, PERSONS_ONLY, type Protected, withUnit } from "../../../src/privacy/budget/units.ts";
 
 interface Asked {
 	readonly dataset: string;
@@ -47,10 +47,8 @@ export function refusalByBudget(
 			return { code: "budget.frozen", reason: `${name} is frozen${frozen === "" ? "" : `: ${frozen}`}` };
 		if (expiresAt !== undefined && expiresAt <= at)
 			return { code: "budget.expired", reason: `${name} expired at ${expiresAt}` };
-		if (!costs.every((cost) => acceptsUnit(account, cost))) {
-			const reason = `${name} protects persons and refuses charges per record. Use privacy.unit person, on a dataset whose schema names its person column`;
-			return { code: "budget.unit", reason };
-		}
+		if (!costs.every((cost) => acceptsUnit(account, cost)))
+			return { code: "budget.unit", reason: `${name} ${PERSONS_ONLY}` };
 	}
 	if (costs.length === 0 || ledger.affords(dataset, costs, { jobId, analyst })) return undefined;
 	const limited = path.find((account) => account.analysts.has(analyst));
@@ -76,7 +74,7 @@ interface BudgetOutlook {
 	readonly epsilonAfter: number;
 	readonly epsilonLimit: number;
 	readonly delta: number;
-	/** The unit of the account's total after the job. */
+	/** The unit of the account's total. */
 	readonly unit: AccountUnit;
 }
 
@@ -94,9 +92,8 @@ export function outlookOf(
 	const { limits } = account;
 	const epsilonAfter = ledger.spentAfter(dataset, costs).epsilon;
 	if (!Number.isFinite(epsilonAfter)) return undefined;
-	const { unit } = ledger.units(account.id);
 	return {
-		unit: unit === "person" && costs.some((cost) => cost.unit !== "person") ? "mixed" : unit,
+		unit: ledger.datasetUnit(account.id),
 		epsilonBefore: ledger.spent(account.id).epsilon,
 		epsilonAfter,
 		epsilonLimit: limits.epsilon,

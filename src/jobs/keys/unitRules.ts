@@ -17,19 +17,18 @@ export function unitMismatch(
 	dataset: string,
 	{ person }: Pick<DatasetSchema, "person">,
 ): string | undefined {
-	if (protects === undefined || protects.coversOrganization) return undefined;
+	if (protects === undefined) return undefined;
 	if (protects.person !== undefined && person === undefined)
 		return `privacy.unit is person, but the schema of dataset ${dataset} names no person column. Add \`person: COLUMN\` to the schema`;
-	if (protects.person === undefined && person !== undefined)
-		return `dataset ${dataset} has a person column, and an epsilon per record does not protect a person with several rows. Add \`privacy.unit: person\``;
-	return undefined;
+	if (protects.person !== undefined || person === undefined) return undefined;
+	return protects.coversOrganization
+		? `dataset ${dataset} has a person column, and an epsilon per organization understates what one person can change. Use \`privacy.unit: person\``
+		: `dataset ${dataset} has a person column, and an epsilon per record does not protect a person with several rows. Add \`privacy.unit: person\``;
 }
 
 /**
  * Returns what a rule requires and a release lacks, as a phrase that follows "requires".
- *
- * `unit: client` does not satisfy the rule. Its epsilon compares an organization's contribution with none, whereas
- * removing a person can turn that contribution into any other, twice as far away.
+ * `unit: client` does not satisfy the rule (see `acceptsUnit`).
  * @param protects undefined for a release without differential privacy, which other rules govern
  * @param section the rule's place, for the message
  */

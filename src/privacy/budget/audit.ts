@@ -201,7 +201,7 @@ function replay(
 function inWrongUnit(charge: ChargeRecord, ledger: BudgetLedger): AuditDifference[] {
 	const { chargeId, jobId, round, dataset } = charge;
 	if (acceptsUnit(ledger.account(dataset) ?? {}, charge)) return [];
-	const message = `Charge ${chargeId} is per record, but budget "${dataset}" already protected persons.`;
+	const message = `Charge ${chargeId} is not per person, but budget "${dataset}" already protected persons.`;
 	return [{ code: "wrong_unit", message, jobId, round, chargeId }];
 }
 

@@ -34,7 +34,7 @@ import {
 import { DatasetSpending, PriceList } from "./spending.ts";
 import { adaptiveEpsilon, plannedEpsilon, type Stated, type TightQuery } from "./statement.ts";
 import { AccountTree, type Registration, type TreeState } from "./tree.ts";
-import { type ChargeUnit, partitionsOf, requireUnit } from "./units.ts";
+import { partitionsOf, requireUnit } from "./units.ts";
 
 const MAXIMUM_JOB_SUMS = 256;
 
@@ -600,13 +600,9 @@ export class BudgetLedger {
 	}
 
 	/** Resolves a request's dataset to its account, and adds the current train/test split. */
-	readonly #registered = <Request extends { readonly dataset: string } & ChargeUnit>(request: Request) => {
+	readonly #registered = <Request extends { readonly dataset: string }>(request: Request) => {
 		const { account = request.dataset, dealing } = this.#tree.registrationOf(request.dataset) ?? {};
-		const registered = { ...request, dataset: account, ...(dealing === undefined ? {} : { dealing }) };
-		// Without persons, a client-level charge keeps the form that it has always had.
-		if (request.unit === "organization" && this.#tree.get(account)?.unit === undefined)
-			delete registered.unit;
-		return registered;
+		return { ...request, dataset: account, ...(dealing === undefined ? {} : { dealing }) };
 	};
 
 	#countIn(spending: DatasetSpending, { record, priced }: Charge, change: "add" | "remove"): void {

@@ -31,7 +31,7 @@ export const compositionSchema = z.enum(["adaptive", "planned"]);
 /** How an account composes its children. `disjoint` is valid only if no person is in two of them. */
 export const childrenSchema = z.enum(["sequential", "disjoint"]);
 
-/** What a charge protects: one row, all rows of a person, or an organization's whole contribution. */
+/** What a release protects: one row, all rows of a person, or an organization's whole contribution. */
 export const privacyUnitSchema = z.enum(["record", "person", "organization"]);
 
 /** What an account's total protects. See accountUnits.ts. */
@@ -39,8 +39,8 @@ export const accountUnitSchema = z.enum(["record", "person", "mixed"]);
 
 /** The fields that state a charge's unit. See units.ts. */
 export const chargeUnitFields = {
-	/** Absent means `record`. `organization` is recorded only in accounts that protect persons. */
-	unit: privacyUnitSchema.exclude(["record"]).optional(),
+	/** Absent in a charge per record or organization. Both are shown as `record`. */
+	unit: z.literal("person").optional(),
 	/** The number of organizations at which the event covers a person. Absent means 1. */
 	sitesPerPerson: z.int().min(2).optional(),
 	/** With `sitesPerPerson`: the other partition has its own charge for the same mechanism. */
@@ -95,7 +95,7 @@ const registerSchema = z.strictObject({
 	earlier: z.enum(["same", "several"]).optional(),
 });
 
-/** Makes a dataset's account refuse charges per record. It cannot be undone, and earlier charges keep counting. */
+/** Makes a dataset's account refuse all charges but those per person. It cannot be undone, and earlier charges keep counting. */
 const unitSchema = z.strictObject({
 	type: z.literal("unit"),
 	account: identifier,

@@ -32,7 +32,7 @@ export function unitNotes(
 		(part) => `epsilon ${part.epsilon === undefined ? "unbounded" : figure(part.epsilon)} ${unitText(part)}`,
 	);
 	return [
-		requiredUnit && "This account protects persons and refuses charges per record.",
+		requiredUnit && "This account protects persons and refuses charges per record or organization.",
 		unit === "mixed" &&
 			"The total is not a guarantee per person, because it covers a dataset or a charge with another unit. All charges count toward the limit.",
 		sitesPerPerson !== undefined &&

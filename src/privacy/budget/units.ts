@@ -4,7 +4,7 @@ import type { PrivacyEvent } from "../accounting/events.ts";
 import type { Account } from "./account.ts";
 import { type ChargeRecord, PARTITIONS, type Partition, type PrivacyUnit } from "./records.ts";
 
-/** The fields of a charge that state its unit. A charge per record has none of them. */
+/** The fields of a charge that state its unit. A charge per record or organization has none of them. */
 export type ChargeUnit = Pick<ChargeRecord, "unit" | "sitesPerPerson" | "paired">;
 
 /** Whom a release protects. With neither field, it protects each record. */
@@ -34,10 +34,9 @@ export function unitOf({ person, coversOrganization }: Protected): {
  */
 export function withUnit<Cost extends PartitionCost>(
 	costs: readonly Cost[],
-	{ person, coversOrganization }: Protected = {},
+	{ person }: Protected = {},
 ): (Cost & ChargeUnit)[] {
-	if (person === undefined)
-		return costs.map((cost) => (coversOrganization ? { ...cost, unit: "organization" } : cost));
+	if (person === undefined) return [...costs];
 	const { sitesPerPerson } = person;
 	return costs.map((cost) => {
 		if (sitesPerPerson === 1) return { ...cost, unit: "person" };
@@ -56,17 +55,25 @@ export function partitionsOf(charge: ChargeUnit & { readonly partition: Partitio
 	return charge.sitesPerPerson === undefined || charge.paired ? [charge.partition] : PARTITIONS;
 }
 
-/** Whether a dataset's account takes a charge in this unit. */
+/**
+ * Whether a dataset's account takes a charge in this unit. A client-level epsilon compares an organization's
+ * contribution with none. Removing a person can turn that contribution into any other, twice as far away, so the
+ * charge would cover as little as a quarter of the person's Rényi loss.
+ */
 export function acceptsUnit(account: Pick<Account, "unit">, { unit }: ChargeUnit): boolean {
-	return account.unit === undefined || unit !== undefined;
+	return account.unit === undefined || unit === account.unit;
 }
 
-/** @throws AlthingError `budget.unit` for a charge per record to an account that protects persons */
+/** Says why an account refuses a charge. It follows the account's name. */
+export const PERSONS_ONLY =
+	"protects persons and refuses charges per record or organization. Use privacy.unit person, on a dataset whose schema names its person column";
+
+/** @throws AlthingError `budget.unit` for a charge in another unit to an account that protects persons */
 export function requireUnit(account: Account, charge: ChargeUnit): void {
 	if (acceptsUnit(account, charge)) return;
 	throw new AlthingError(
 		"budget.unit",
-		`The privacy budget "${account.id}" protects persons and refuses a charge per record. Nothing was released. Use privacy.unit person, on a dataset whose schema names its person column.`,
+		`Nothing was released. The privacy budget "${account.id}" ${PERSONS_ONLY}.`,
 		{ account: account.id },
 	);
 }

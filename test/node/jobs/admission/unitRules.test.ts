@@ -1,6 +1,10 @@
 /** The unit of privacy at submission and acceptance, and in what an approver or a model's user reads. */
 import { describe, expect, it } from "vitest";
-import { requireCharter } from "../../../../node/jobs/admission/acceptance.ts";
+import {
+	type JobPolicy,
+	refusalByMemory,
+	requireCharter,
+} from "../../../../node/jobs/admission/acceptance.ts";
 import { costsOf, outlookOf, refusalByBudget } from "../../../../node/jobs/admission/budgetOutlook.ts";
 import { cardFacts } from "../../../../node/models/card.ts";
 import type { LoadedModel } from "../../../../node/models/recordedModels.ts";
@@ -40,7 +44,8 @@ describe("a job's unit and its schema", () => {
 	it("must agree at submission", () => {
 		expect(submitting(withPersonColumn(perRecord))).toThrow(/Add `privacy.unit: person`/);
 		expect(submitting({ ...perPerson(), data: perRecord.data })).toThrow(/names no person column/);
-		for (const job of [perPerson(), perRecord, withPersonColumn(perClient), withPersonColumn(withoutNoise)])
+		expect(submitting(withPersonColumn(perClient))).toThrow(/per organization .* Use `privacy.unit: person`/);
+		for (const job of [perPerson(), perRecord, perClient, withPersonColumn(withoutNoise)])
 			expect(submitting(job)).not.toThrow();
 	});
 
@@ -102,16 +107,37 @@ function personLedger(): BudgetLedger {
 	return ledger;
 }
 
-it("an account for persons refuses a job per record before approval", () => {
+it("an account for persons refuses a job per record or organization before approval", () => {
 	const ledger = personLedger();
 	const asked = (protects: Parameters<typeof costsOf>[1]) => ({
 		...{ dataset: "visits", jobId: "job", analyst: keys[0]!.peer, at: stamp.at },
 		costs: costsOf({ total: [{ partition: "train", event: gaussian(3) }] }, protects),
 	});
 	const [person, client] = [asked({ person: { sitesPerPerson: 1 } }), asked({ coversOrganization: true })];
-	expect(refusalByBudget(ledger, asked({}))?.code).toBe("budget.unit");
-	expect([person, client].map((job) => refusalByBudget(ledger, job))).toEqual([undefined, undefined]);
-	expect([person, client].map((job) => outlookOf(ledger, job)?.unit)).toEqual(["person", "mixed"]);
+	for (const job of [asked({}), client]) expect(refusalByBudget(ledger, job)?.code).toBe("budget.unit");
+	expect(refusalByBudget(ledger, person)).toBeUndefined();
+	expect(outlookOf(ledger, person)?.unit).toBe("person");
+});
+
+it("the memory estimate covers all rows of the persons, and shows only their power of two", () => {
+	const job: Job = withPersonColumn(withoutNoise);
+	const who = submitting(job)();
+	const plan = planJob(job, who);
+	const refusal = (publicRows: number, maximumMemoryMiB: number) => {
+		const dataset = () => ({
+			trainingRows: 80,
+			heldOutRows: 20,
+			publicRows,
+			description: job.data.description,
+		});
+		return refusalByMemory({ spec: job, policy: { maximumMemoryMiB } as JobPolicy, dataset }, plan, who);
+	};
+	// 64 float32 inputs in each of two million rows take 488 MiB.
+	expect(refusal(2_000_000, 400)?.code).toBe("policy.memory");
+	expect(refusal(2000, 400)).toBeUndefined();
+	expect(refusal(100, 1)).toEqual(refusal(2 ** 14, 1));
+	expect(refusal(2 ** 14 + 1, 1)).not.toEqual(refusal(2 ** 14, 1));
+	expect(refusal(2 ** 14 + 1, 1)).toEqual(refusal(2 ** 15, 1));
 });
 
 it("training and evaluation together cost the stated epsilon at several organizations", {

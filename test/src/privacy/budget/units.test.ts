@@ -108,16 +108,11 @@ describe("an account that protects persons", () => {
 		expect([ledger.units("visits").unit, ledger.datasetUnit("visits")]).toEqual(["mixed", "mixed"]);
 	});
 
-	it("takes a client-level charge without calling it a charge per person", () => {
+	it("refuses a client-level charge, which understates a person's loss", () => {
 		charge({ train: first }, { coversOrganization: true });
 		expect(entries.at(-1)!.record).not.toHaveProperty("unit");
-		change({ type: "renew", account: "visits" });
 		declarePerson();
-		charge({ train: second }, { coversOrganization: true });
-		expect(ledger.units("visits")).toMatchObject({
-			unit: "mixed",
-			byUnit: [{ unit: "record" }, { unit: "organization", epsilon: stated(second) }],
-		});
+		expect(() => charge({ train: second }, { coversOrganization: true })).toThrow(refusal);
 	});
 
 	it("makes its parent an account for persons only if every dataset is one", () => {
