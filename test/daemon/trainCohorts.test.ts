@@ -129,6 +129,7 @@ it("refuses what does not fit a person before any charge", TEST, async () => {
 	for (const [code, path, ...flags] of [
 		["usage.invalid", file, "--label", "trend", "--rows-per-person", "2"],
 		["usage.invalid", file, "--label", "trend", "--person", "trend"],
+		["usage.invalid", file, ...person, "--mapping", "mapping.yaml"],
 		["data.no_person", file, "--label", "trend", "--person", "nobody"],
 		["train.bad_declaration", file, ...person, "--categories", "patient_id=Q1,Q2"],
 		["data.missing_label", unlabeled, ...person],

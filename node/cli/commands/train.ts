@@ -60,6 +60,10 @@ export function registerTrain(program: Command, bind: Bind): void {
 				"--schema, --description <name|file>",
 				"public schema of the file; without one, part of epsilon is spent to estimate it",
 			)
+			.option(
+				"--mapping <file>",
+				"YAML file that maps the column names, units and codes of the file to --schema",
+			)
 			.addOption(
 				declaring("--bounds <column=min,max>", "public bounds of a numeric or date column; repeatable"),
 			)

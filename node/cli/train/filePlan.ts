@@ -39,11 +39,14 @@ export async function planned(
 		declared,
 	);
 	const request = { header, label, person, declared, publicRows, ...sharesOf(options, true).schema };
-	// A large table is measured whole, so that later runs can reuse its schema with other features.
-	if (options.features !== undefined && planMeasuring(request).isSmall)
-		for (const column of header)
-			if (column !== label && !named.has(column) && !declared.has(column))
-				declared.set(column, { kind: "ignored" });
+	const undeclared = header.filter((column) => !declared.has(column));
+	const unused = undeclared.filter((column) => column !== label && !named.has(column));
+	// If anything of a large table is measured, all of it is, so that later runs can reuse it with other features.
+	if (
+		options.features !== undefined &&
+		(unused.length === undeclared.length || planMeasuring(request).isSmall)
+	)
+		for (const column of unused) declared.set(column, { kind: "ignored" });
 	for (;;) {
 		const plan = planMeasuring(request);
 		const tallies = await file.tally(plan);

@@ -24,6 +24,8 @@ export interface TrainOptions extends StatedFormats, CohortOptions {
 	readonly delta: number;
 	/** A catalog name or a YAML file. */
 	readonly description?: string | undefined;
+	/** A YAML file that maps the file's names, units and codes to `description`. */
+	readonly mapping?: string | undefined;
 	/** `age=0,110` each. */
 	readonly bounds?: readonly string[] | undefined;
 	/** Declarations of the form `ward=east,west`. */

@@ -17,7 +17,9 @@ import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import { findSheet } from "../../data/files/workbook/sheetText.ts";
 import { featureOf, labelOf } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
+import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { addDataset, namedSchema } from "../data/addDataset.ts";
+import { mappingParam } from "../data/mappingFile.ts";
 import { fileLabel, hasCohortFlags, isCohortError, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
 import { allowanceOf } from "./ledgerFit.ts";
@@ -36,7 +38,9 @@ export async function prepare(asked: Run): Promise<Prepared> {
 		options.description === undefined ? undefined : await namedSchema(options.description, options.person);
 	const wanted = parsed(given);
 	if (wanted !== undefined) requireFlagsFit(wanted, options);
+	const mapped = await mappingFor(options, given);
 	for (const { detail, schema } of registrations) {
+		if (mapped.mapping !== undefined && !isDeepStrictEqual(detail.mapping, mapped.mapping)) continue;
 		const fits =
 			given === undefined
 				? fitsFlags(schema, options)
@@ -46,7 +50,22 @@ export async function prepare(asked: Run): Promise<Prepared> {
 		return opened(run, detail.name, schema);
 	}
 	const name = freeName(run.path, new Set(datasets.map((set) => set.name)));
-	return given === undefined ? addMeasured(run, name) : addDescribed(run, name, given);
+	return given === undefined
+		? addMeasured(run, name)
+		: addDescribed(run, name, { description: given, ...mapped });
+}
+
+/** @throws AlthingError `usage.invalid`, `data.bad_mapping` */
+async function mappingFor(
+	{ mapping }: TrainOptions,
+	given: string | JsonObject | undefined,
+): ReturnType<typeof mappingParam> {
+	if (given === undefined && mapping !== undefined)
+		throw new AlthingError(
+			"usage.invalid",
+			"--mapping requires --schema, the schema that it maps the file to.",
+		);
+	return given === undefined ? {} : mappingParam(mapping, given);
 }
 
 interface Registration {
@@ -121,13 +140,17 @@ function requireFlagsFit(schema: DatasetSchema, options: TrainOptions): void {
 }
 
 /** Registers the file with a given schema, and streams it if the job does not fit in memory otherwise. */
-async function addDescribed(run: Run, name: string, description: string | JsonObject): Promise<Prepared> {
+async function addDescribed(
+	run: Run,
+	name: string,
+	described: Pick<ParamsOf<"data.add">, "description" | "mapping">,
+): Promise<Prepared> {
 	const { client, path, options } = run;
 	const add = async (stream: boolean): Promise<Prepared> => {
 		const added = await addDataset(client, {
 			name,
 			path,
-			description,
+			...described,
 			stream,
 			accept: true,
 			...formatOptionsOf(options),
@@ -161,7 +184,7 @@ async function opened(run: Run, dataset: string, registered: DatasetSchema): Pro
 
 /** Returns warnings for settings of an earlier registration that override this command's flags. */
 function reuseWarnings(
-	{ name: dataset, streamed }: Dataset,
+	{ name: dataset, streamed, mapped }: DatasetDetail,
 	{ ignore = [] }: DatasetSchema,
 	options: TrainOptions,
 ): string[] {
@@ -174,6 +197,7 @@ function reuseWarnings(
 		...(Object.keys(formatOptionsOf(options)).length === 0
 			? []
 			: ["it keeps the formats that it was registered with"]),
+		...(mapped && options.mapping === undefined ? ["it is read through its mapping"] : []),
 		...(options.stream && !streamed ? ["it is not streamed"] : []),
 	];
 	if (effects.length === 0) return [];

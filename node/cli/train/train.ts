@@ -88,6 +88,9 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 	const { client, options, spent, warnings } = run;
 	const counts = await noisyCounts(run, prepared);
 	const size = sizeFrom(counts, shares.sizeEpsilon, publicTrainingRows);
+	// Three standard deviations of the sum of the counts' Laplace noise.
+	if (schema.derivation !== undefined && size.rows < (3 * Math.sqrt(2 * counts.length)) / shares.sizeEpsilon)
+		warnings.push("Within the noise of its count, the cohort is empty. Check --where and the label.");
 	const spec = await sizedJob(run, prepared, size);
 	const { id: job } = await charging(run, "training", shares.training.epsilon, () =>
 		client.call("job.submit", { spec }, READING),

@@ -5,11 +5,13 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Session } from "../../../../node/cli/common/session.ts";
+import type { TrainOptions } from "../../../../node/cli/train/options.ts";
 import { train } from "../../../../node/cli/train/train.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
 import { runCli } from "../cli.ts";
 
 const TEST = { timeout: 60_000 };
+const FILTER = { epsilonLimit: 10, deltaLimit: 1e-5, weights: "broad" };
 const SCHEMA = {
 	name: "table",
 	label: { kind: "class", column: "y", classes: ["no", "yes"] },
@@ -27,12 +29,11 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 
 type Answers = Record<string, (params: Record<string, unknown>) => unknown>;
 
-function trainWith(answers: Answers, description?: string) {
-	const filter = { epsilonLimit: 10, deltaLimit: 1e-5, weights: "broad" };
+function trainWith(answers: Answers, description?: string, flags: Partial<TrainOptions> = {}) {
 	const node: Answers = {
 		"data.list": () => ({ datasets: [] }),
 		"data.add": () => ({ records: SCHEMA }),
-		"train.open": () => ({ publicTrainingRows: 2400, filter, warnings: [] }),
+		"train.open": () => ({ publicTrainingRows: 2400, filter: FILTER, warnings: [] }),
 		"query.ask": () => ({ answer: { counts: [1500, 1500] } }),
 		...answers,
 	};
@@ -49,6 +50,7 @@ function trainWith(answers: Answers, description?: string) {
 	return train(session, { call } as unknown as RpcClient, join(folder, "table.csv"), {
 		...options,
 		description,
+		...flags,
 	});
 }
 
@@ -84,6 +86,32 @@ it("reads a file with a given schema in passes where it does not fit the memory 
 		code: "job.reached",
 	});
 });
+
+it(
+	"measures nothing if every column that a cohort needs is declared, and sizes the job for the cohort",
+	TEST,
+	async () => {
+		let submitted: unknown;
+		const answers: Answers = {
+			"train.open": () => ({ publicTrainingRows: 80_000, filter: FILTER, warnings: [] }),
+			"train.charge": failing("train.charged"),
+			"job.submit": ({ spec }) => {
+				submitted = spec;
+				return failing("job.reached")();
+			},
+		};
+		const flags = {
+			bounds: ["age=0,110"],
+			derive: ["old=age > 50"],
+			label: "old",
+			features: ["age"],
+			where: ["age:30..60"],
+		};
+		await expect(trainWith(answers, undefined, flags)).rejects.toMatchObject({ code: "job.reached" });
+		// The noisy count is 3,000. The whole file would get 500 rounds.
+		expect(submitted).toMatchObject({ data: { where: "age between 30 and 60" }, training: { rounds: 120 } });
+	},
+);
 
 it("states that nothing was spent when the node does not start", TEST, async () => {
 	const { stdout } = await runCli([
