@@ -60,11 +60,10 @@ export function trainingFootprint(
 		trainingBytes(spec, plan),
 		sumBytes({ length, modulusBits: encoding.modulusBits }, participants, keepsInputs),
 	);
-	// Here `rows` counts persons. Others see a refusal, so the estimate must not depend on how many rows they have.
 	// An attached trainer holds its rows itself.
 	const rowsEach = (spec.model.kind !== "trainer" && personBounds(spec.privacy)?.rowsPerPerson) || 1;
 	return (
-		rows * rowsEach * (model.inputs + 1) * FLOAT32 +
+		rows * (model.inputs + 1) * FLOAT32 +
 		largestStep +
 		own +
 		momenta +
