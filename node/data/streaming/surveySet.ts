@@ -13,7 +13,7 @@ import { caseless } from "../../../src/data/features/text.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { PersonSurvey } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isLegacySplit, splitterOf } from "../../../src/data/split/split.ts";
+import { isLegacySplit, personSplitter, splitterOf } from "../../../src/data/split/split.ts";
 import { SplitSurvey } from "../../../src/data/split/splitSurvey.ts";
 import { type DataSummary, surveyRecords, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
 import { KeyTally, type RepeatedKeys } from "../../../src/data/survey/repeatedKeys.ts";
@@ -54,7 +54,8 @@ async function surveyAt(
 		const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
 		const splitSurvey = new SplitSurvey(split);
 		const rawSplitter = kind === "raw" ? splitterOf(split, source, description) : undefined;
-		const personSurvey = kind === "person" ? new PersonSurvey(split) : undefined;
+		const personSurvey =
+			kind === "person" ? new PersonSurvey(key, personSplitter(split).isHeldOut) : undefined;
 		const personSketch =
 			description.person === undefined ? undefined : sketchKey && new PersonSketchBuilder(sketchKey);
 		const keys = new KeyTally();

@@ -2,7 +2,6 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnChunk } from "../columns.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
-import { personSplitter, type Split, type Splitter } from "../split/split.ts";
 import { type PersonHash, personHash } from "./personHash.ts";
 
 /** The median of rows per person is exact up to this value, and is reported as this value above it. */
@@ -20,8 +19,10 @@ export interface PersonSummary {
 	readonly maxRows: number;
 }
 
+type RowTest = (chunk: ColumnChunk, row: number) => boolean;
+
 export class PersonSurvey {
-	readonly #splitter: Splitter;
+	readonly #isHeldOut: RowTest;
 	/** The two halves of the 96-bit hash by which persons are counted. */
 	readonly #halves: readonly [PersonHash, PersonHash];
 	readonly #counter = new OccurrenceCounter();
@@ -32,13 +33,13 @@ export class PersonSurvey {
 	#heldOutPersons = 0;
 	#heldOutRows = 0;
 
-	/** @param maxPersons bounds the memory: 192 MiB at the default */
-	constructor(split: Omit<Split, "kind">, maxPersons = MAX_DISTINCT) {
-		this.#splitter = personSplitter(split);
-		this.#halves = [
-			personHash("althing/person-count/1", split.key),
-			personHash("althing/person-count/2", split.key),
-		];
+	/**
+	 * @param key the dataset's secret split key
+	 * @param maxPersons bounds the memory: 192 MiB at the default
+	 */
+	constructor(key: Uint8Array, isHeldOut: RowTest, maxPersons = MAX_DISTINCT) {
+		this.#isHeldOut = isHeldOut;
+		this.#halves = [personHash("althing/person-count/1", key), personHash("althing/person-count/2", key)];
 		this.#maxPersons = maxPersons;
 	}
 
@@ -50,7 +51,7 @@ export class PersonSurvey {
 			if (this.#counter.distinct > this.#maxPersons) throw tooManyPersons(this.#maxPersons);
 			if (earlierRows < MAX_MEDIAN_ROWS) this.#withMoreRows[earlierRows]!++;
 			this.#maxRows = Math.max(this.#maxRows, earlierRows + 1);
-			if (!this.#splitter.isHeldOut(chunk, row)) continue;
+			if (!this.#isHeldOut(chunk, row)) continue;
 			this.#heldOutRows++;
 			if (earlierRows === 0) this.#heldOutPersons++;
 		}

@@ -139,7 +139,7 @@ describe("drawing rows", () => {
 
 describe("the split by person", () => {
 	async function partsOf(ids: readonly number[]) {
-		const survey = new PersonSurvey(SPLIT);
+		const survey = new PersonSurvey(SPLIT.key, personSplitter(SPLIT).isHeldOut);
 		survey.add(chunkOf(ids));
 		const { heldOutRows, persons } = survey.finish();
 		const sizes = { trainingRows: ids.length - heldOutRows, heldOutRows };
@@ -167,7 +167,7 @@ describe("the split by person", () => {
 	});
 
 	it("counts persons up to its limit", () => {
-		const survey = new PersonSurvey(SPLIT, 4);
+		const survey = new PersonSurvey(SPLIT.key, personSplitter(SPLIT).isHeldOut, 4);
 		survey.add(chunkOf([1, 2, 3, 4, 2, 3, 3, 4, 4, 4, 4]));
 		expect(survey.finish().summary).toEqual({ count: 4, medianRows: 2, maxRows: 5 });
 		expect(() => survey.add(chunkOf([5]))).toThrow(/more than 4 persons/);
@@ -201,7 +201,8 @@ describe("grouping a stream", () => {
 		const ending = new AbortController();
 		const blocks = personGroups(sourceOf(IDS), { memoryMiB: 0.1, folder, signal: ending.signal });
 		const cancel = () => {
-			expect(readdirSync(folder)).toHaveLength(1);
+			// There are two directories if the first file, which is chosen at random, is partitioned again.
+			expect(readdirSync(folder)).not.toEqual([]);
 			ending.abort();
 		};
 		await expect(Array.fromAsync(blocks, cancel)).rejects.toMatchObject({ code: "data.pass_ended" });
