@@ -30,6 +30,8 @@ export interface JobRecords {
 	readonly open: () => Promise<RecordSource>;
 	readonly records: StreamedRecords;
 	readonly batchMemoryMiB: number;
+	/** The directory for scratch files. Defaults to the system's temporary directory. */
+	readonly scratchFolder?: string | undefined;
 	/** Ends every pass. */
 	readonly signal: AbortSignal;
 }

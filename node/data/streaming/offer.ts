@@ -6,8 +6,10 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
 import { counterBytes } from "../../../src/data/occurrenceCounter.ts";
+import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
 import type { Passes } from "../../../src/jobs/passes.ts";
 import { isNoPasses } from "../../../src/jobs/passes.ts";
+import type { JobSpec } from "../../../src/techniques/training/job/jobSchema.ts";
 import {
 	roundsAPass,
 	shuffleRows,
@@ -25,12 +27,17 @@ export interface StreamOffer {
 }
 
 export function streamOffer(
-	dataset: RegisteredDataset,
+	dataset: RegisteredDataset & Pick<OwnRecords, "publicRows">,
 	{ batchMemoryMiB, engineMemoryMiB }: StreamSettings,
 ): StreamOffer {
 	const { name, trainingRows, heldOutRows } = dataset;
 	// The kind of split is public. Whether any rows repeat is not.
 	const counting = splitKind(dataset) === "occurrences" ? counterBytes(trainingRows + heldOutRows) : 0;
+	// An epoch reads rows, but the public size may count persons. With noise, the refusal must not depend on the rows.
+	const rowsOfEpoch = ({ privacy }: JobSpec) =>
+		dataset.publicRows === undefined || privacy.mechanism === "none"
+			? (dataset.publicRows ?? trainingRows)
+			: Number.POSITIVE_INFINITY;
 	return {
 		bytes: (batchMemoryMiB + engineMemoryMiB) * 2 ** 20 + counting,
 		refusal: (passes) => {
@@ -52,7 +59,7 @@ export function streamOffer(
 			try {
 				const { rounds } = spec.training;
 				const here = { features: inputCount(spec.data.description), trainingRows, memoryMiB: batchMemoryMiB };
-				if (how.kind === "epochs") shuffleRows(spec.training, here);
+				if (how.kind === "epochs") shuffleRows(spec.training, { ...here, trainingRows: rowsOfEpoch(spec) });
 				else roundsAPass(how, { ...here, rounds });
 				return undefined;
 			} catch (error) {

@@ -15,7 +15,7 @@ import type { JobRecords } from "./jobRecords.ts";
  * @throws AlthingError `data.*`
  */
 export async function* personsOfJob(
-	{ open, records, batchMemoryMiB, signal }: JobRecords,
+	{ open, records, batchMemoryMiB, scratchFolder, signal }: JobRecords,
 	{
 		part,
 		rowsPerPerson,
@@ -35,7 +35,8 @@ export async function* personsOfJob(
 			rows++;
 			return isInPart(chunk, row);
 		};
-		for await (const group of personGroups(source, { memoryMiB: batchMemoryMiB, signal, keep, labelNames }))
+		const grouping = { memoryMiB: batchMemoryMiB, folder: scratchFolder, signal, keep, labelNames };
+		for await (const group of personGroups(source, grouping))
 			for (const block of blocksOf(group, rowsPerPerson, blockRows)) yield prepare(block, description);
 		if (rows !== trainingRows + heldOutRows) throw changed(source.name);
 	} finally {

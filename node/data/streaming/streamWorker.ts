@@ -40,6 +40,7 @@ function recordsOf(set: RegisteredStream): JobRecords {
 		open: () => openWithSplit(set),
 		records: set,
 		batchMemoryMiB: set.settings.batchMemoryMiB,
+		scratchFolder: set.settings.copiesFolder,
 		signal: ending.signal,
 	};
 }

@@ -10,6 +10,17 @@ import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specific
 import type { Dataset } from "../../../src/data/dataset.ts";
 import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
 import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
+import { personCount } from "../../../src/data/persons/drawRows.ts";
+import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
+import { encodeGlobalState, initialState } from "../../../src/techniques/training/release/globalState.ts";
+import { tableOf } from "../../../src/techniques/trees/job/table.ts";
+import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
+import { initialTreeState } from "../../../src/techniques/trees/rounds/schedule.ts";
+import { TreeParticipant } from "../../../src/techniques/trees/rounds/treeParticipant.ts";
+import { encodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
+import { WHO } from "../../src/techniques/training/federation.ts";
+import { PER_PERSON } from "../../src/techniques/training/visits.ts";
 import { charterOf } from "../jobs/oneNode.ts";
 
 const number = { kind: "number", bounds: [0, 5000] };
@@ -73,6 +84,47 @@ it("groups a cohort by person, also without a registered label or any row", { ta
 	const nobody = schemaOf("persons", { ...keys, where: "a < 0" });
 	expect((await datasets.parts("persons", nobody)).train.personStarts).toEqual(Uint32Array.of(0));
 	expect((await datasets.records("persons", nobody)).personStarts).toEqual(Uint32Array.of(0));
+});
+
+it("streams the persons of a cohort as they are in memory", { tags: "slow" }, async () => {
+	const resolved = (kind: string, training: object) => {
+		const data = {
+			set: "persons",
+			where: "a < 300",
+			derive: { odd: { expression: "b % 2 = 1" } },
+			label: "odd",
+		};
+		const privacy = { ...PER_PERSON, samplingRate: 1 };
+		const job = {
+			name: "cohort",
+			technique: "federated_learning",
+			data,
+			model: { kind },
+			training,
+			privacy,
+		};
+		return resolveSpecification(checkAnyJob(job), datasets.require("persons").description);
+	};
+	const trees = resolved("boosted_trees", { rounds: 4 }) as ResolvedTreeJob;
+	const { description } = trees.data;
+	const set = datasets.source("persons", description);
+	const parts = await datasets.parts("persons", description, { float32Codes: true });
+	const first = initialTreeState(tableOf(trees), new Uint8Array(32));
+	const task = { set, round: 0 };
+	expect(
+		await datasets.streams.histograms("trees", {
+			...task,
+			spec: trees,
+			state: encodeTreeState(first),
+		}),
+	).toEqual(new TreeParticipant(tableOf(trees), parts).sums(0, first));
+
+	const spec = resolved("logistic_regression", { rounds: 1, expectedBatch: 800 }) as ResolvedJobSpec;
+	const plan = planTraining(spec, WHO);
+	const state = encodeGlobalState(initialState(spec, plan, "job", new Uint8Array(32)));
+	const round = await datasets.streams.round("network", { ...task, spec, plan, state, backend: "onnx" });
+	expect(round.batches[0]!.personStarts).toEqual(parts.train.personStarts);
+	expect(round.evaluation!.examples).toBe(personCount(parts.heldOut));
 });
 
 it("applies the charter's minimum to a cohort's persons, unless the job has noise", {

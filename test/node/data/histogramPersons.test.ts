@@ -60,7 +60,12 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function streamOf(spec: ResolvedTreeJob, batchMemoryMiB: number, heldOutRows = found.heldOutRows) {
+function streamOf(
+	spec: ResolvedTreeJob,
+	batchMemoryMiB: number,
+	heldOutRows = found.heldOutRows,
+	scratchFolder = folder,
+) {
 	const { description } = spec.data;
 	const records = {
 		...found,
@@ -75,7 +80,10 @@ function streamOf(spec: ResolvedTreeJob, batchMemoryMiB: number, heldOutRows = f
 		passes++;
 		return openLocation(found.location, description, SETTINGS, { raw: false });
 	};
-	return new HistogramStream({ open, signal: new AbortController().signal, batchMemoryMiB, records }, spec);
+	return new HistogramStream(
+		{ open, signal: new AbortController().signal, batchMemoryMiB, scratchFolder, records },
+		spec,
+	);
 }
 
 describe("a tree job for persons on a streamed dataset", () => {
@@ -115,6 +123,12 @@ describe("a tree job for persons on a streamed dataset", () => {
 			expect(passes).toBe(expected);
 		},
 	);
+
+	it("puts scratch files in the node's directory for them", async () => {
+		const spec = jobOf({});
+		const stream = streamOf(spec, 0.25, found.heldOutRows, join(folder, "missing"));
+		await expect(stream.sums(0, initial(spec))).rejects.toMatchObject({ code: "data.scratch_failed" });
+	});
 
 	it("fails if the file has other rows than were registered", async () => {
 		const spec = jobOf({});

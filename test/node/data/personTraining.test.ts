@@ -18,8 +18,10 @@ import { LocalTrainer } from "../../../src/techniques/training/local/contributio
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
 import { initialState } from "../../../src/techniques/training/release/globalState.ts";
 import { emptySite, TestFederation, WHO } from "../../src/techniques/training/federation.ts";
-import { VISITS, visitLines, visitsJob } from "../../src/techniques/training/visits.ts";
+import { VISITS, visitLines, visitsJob, PER_PERSON } from "../../src/techniques/training/visits.ts";
 import { partsOf, SETTINGS, surveyed, unread } from "./reading.ts";
+import { streamOffer } from "../../../node/data/streaming/offer.ts";
+import { roundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 
 const splitKey = new Uint8Array(32).fill(9);
 let folder: string;
@@ -133,6 +135,17 @@ describe.each([
 		expect(ratio).toBeGreaterThan(0.7);
 	});
 
+	it.each([
+		["buffered rounds", { training: { schedule: "buffered", bufferSize: 4 } }],
+		["secret sharing", { robustness: { mode: "secret_sharing", rule: "coordinate_median", attackers: 1 } }],
+	])("moves a local step by at most the sensitivity with %s", async (__, keys) => {
+		const local = { ...training, algorithm: "fedavg", ...("training" in keys && keys.training) };
+		const spec = visitsJob({ ...everyone, mechanism: "site_gaussian" }, { ...keys, training: local });
+		const ratio = await moved(spec, "train", "local step", isStreamed);
+		expect(ratio).toBeLessThanOrEqual(1);
+		expect(ratio).toBeGreaterThan(0.7);
+	});
+
 	it("moves the evaluation by at most its sensitivity", async () => {
 		const ratio = await moved(visitsJob(everyone, { training }), "heldOut", "evaluation", isStreamed);
 		expect(ratio).toBeLessThanOrEqual(1);
@@ -157,11 +170,44 @@ it.each([8, 0.005])(
 	},
 );
 
+it("refuses FedNova on a streamed dataset by its rows, or with noise whatever they are", () => {
+	const refusal = (privacy: object, publicRows: number) => {
+		const keys = {
+			robustness: { mode: "none" },
+			training: { algorithm: "fednova", expectedBatch: undefined },
+		};
+		const spec = visitsJob({}, { ...keys, privacy });
+		const dataset = { ...base.job.records, name: "visits", trainingRows: 100, heldOutRows: 25, publicRows };
+		return streamOffer(dataset as never, SETTINGS).refusal(roundPasses(spec, planTraining(spec, WHO)))?.code;
+	};
+	expect(refusal({ mechanism: "none" }, 1000)).toBeUndefined();
+	expect(refusal({ mechanism: "none" }, 1e8)).toBe("data.cannot_stream");
+	expect(refusal({ ...PER_PERSON, unit: "client" }, 1000)).toBe("data.cannot_stream");
+});
+
 it("refuses records that are not grouped by person", () => {
 	const spec = visitsJob({ samplingRate: 1 });
 	const { personStarts: _, ...train } = base.data.train;
 	const input = { spec, plan: planTraining(spec, WHO), data: { ...base.data, train }, trainer };
 	expect(() => new LocalTrainer(input)).toThrow(expect.objectContaining({ code: "data.no_person" }));
+});
+
+it("trains and evaluates personal layers", { tags: ["slow"] }, async () => {
+	const spec = visitsJob(
+		{ mechanism: "site_gaussian", samplingRate: 1, sitesPerPerson: 2 },
+		{
+			model: { kind: "mlp", hidden: [4] },
+			training: { rounds: 1, algorithm: "fedavg", localBatch: 64 },
+			personalization: { method: "fedper" },
+		},
+	);
+	const { data } = neighbors.heldOut!;
+	const federation = await TestFederation.create(spec, [data]);
+	await federation.contribution(0);
+	const { parameters, evaluation } = federation.own(0);
+	await federation.dispose();
+	expect(parameters).toBeDefined();
+	expect(evaluation!.personal.loss).toBeGreaterThan(0);
 });
 
 it("a federation learns at epsilon 4 per person", { tags: ["slow"] }, async () => {

@@ -132,7 +132,7 @@ export function shuffleRows(
 	if (algorithm === "fednova" && localEpochs * Math.ceil(trainingRows / localBatch) > MAX_STEPS)
 		throw new AlthingError(
 			"data.cannot_stream",
-			`fednova allows at most ${MAX_STEPS} steps per round, and this job's epochs need more here. Use fedavg or a larger localBatch.`,
+			`fednova allows at most ${MAX_STEPS} steps per round, and this job's epochs may need more here. Use fedavg or a larger localBatch.`,
 		);
 	const rows = Math.floor((memoryMiB * MiB * WINDOW_SHARE) / (4 * (features + 1)));
 	const all = Math.max(1, trainingRows);

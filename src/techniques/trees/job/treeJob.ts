@@ -109,7 +109,7 @@ const modelSchema = z.discriminatedUnion("kind", [
 			.max(1e9)
 			.default(5)
 			.describe(
-				"Leaves with fewer records are merged, as are leaves that noise would dominate. With `privacy.unit: person`, all rows of a person count as one record.",
+				"Leaves with fewer records are merged, as are leaves that noise would dominate. With `privacy.unit: person`, all rows of a person count as one record. A job without noise counts every row.",
 			),
 		bins,
 	}),
