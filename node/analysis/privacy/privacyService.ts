@@ -11,7 +11,7 @@ import { periodEndsAt } from "../../../src/privacy/budget/account.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
-import { partitionsOf } from "../../../src/privacy/budget/units.ts";
+import { partitionsOf, withUnit } from "../../../src/privacy/budget/units.ts";
 import type { Strategy } from "../../../src/privacy/planning/allocation.ts";
 import type { BudgetState } from "../../../src/privacy/planning/forecast.ts";
 import { type ResolvedJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -72,24 +72,33 @@ export class Privacy implements PrivacyService {
 	}
 
 	async plan(params: Params<"plan">, context: CallContext): Result<"plan"> {
-		const { epsilon, delta, phases, strategy, ratio } = params;
+		const { epsilon, delta, phases, strategy, ratio, sitesPerPerson } = params;
 		const chosen =
 			strategy === "geometric"
 				? { kind: strategy, ratio }
 				: { kind: strategy === "sensitivity_proportional" ? "sensitivityProportional" : strategy };
-		const request = { epsilon, delta, phases, strategy: chosen as Strategy };
+		const request = { epsilon, delta, phases, sitesPerPerson, strategy: chosen as Strategy };
 		const allocation = await this.#ask("plan", { request }, context);
 		return { ...allocation, phases: [...allocation.phases] };
 	}
 
 	async cost(params: Params<"cost">, context: CallContext): Result<"cost"> {
-		const { dataset, samplingProbability, noiseMultiplier, rounds } = params;
-		const [state] = this.#states(dataset);
-		const event = roundEvent(samplingProbability, noiseMultiplier);
-		const answer = await this.#ask("cost", { state: state!, event, rounds }, context);
+		const { dataset, samplingProbability, noiseMultiplier, rounds, sitesPerPerson = 1 } = params;
+		const event = roundEvent(samplingProbability, noiseMultiplier, sitesPerPerson);
 		const whole = { partition: "train" as const, event: selfComposed(event, rounds), extraDelta: 0 };
+		// A person at several participants is charged to both partitions, and the fuller one decides.
+		const states = this.#states(dataset).slice(0, sitesPerPerson > 1 ? undefined : 1);
+		const answers = await Promise.all(
+			states.map((state) => this.#ask("cost", { state, event, rounds }, context)),
+		);
+		const [before, after] = [
+			Math.max(...answers.map((one) => one.before)),
+			Math.max(...answers.map((one) => one.after)),
+		];
+		const largestRounds = Math.min(...answers.map((one) => one.largestRounds));
 		// Only the ledger knows about delegations and parent accounts, so it decides.
-		return { ...answer, fits: this.#parts.ledger.affords(dataset, [whole]) };
+		const fits = this.#parts.ledger.affords(dataset, withUnit([whole], { person: { sitesPerPerson } }));
+		return { before, after, cost: Math.max(0, after - before), largestRounds, fits };
 	}
 
 	async forecast(params: Params<"forecast">, context: CallContext): Result<"forecast"> {

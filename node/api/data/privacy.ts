@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { MAX_SITES_PER_PERSON } from "../../../src/jobs/keys/privacyUnit.ts";
 import type { CallContext } from "../call.ts";
 import { jsonObject, shortName, time } from "../common.ts";
 import { allocationStrategies } from "./allocationStrategies.ts";
@@ -11,7 +12,15 @@ import { allocationStrategies } from "./allocationStrategies.ts";
 const positive = z.number().positive().finite();
 const probability = z.number().gt(0).lte(1);
 const rounds = z.int().min(1).max(10_000_000);
-const target = { epsilon: positive.max(1000), delta: z.number().gt(0).lt(1) };
+const sitesPerPerson = z
+	.int()
+	.min(1)
+	.max(MAX_SITES_PER_PERSON)
+	.optional()
+	.describe(
+		"The maximum number of participants that hold the same person, under distributed noise; 1 by default",
+	);
+const target = { epsilon: positive.max(1000), delta: z.number().gt(0).lt(1), sitesPerPerson };
 /** Infinite values are omitted, because JSON cannot represent them. */
 const nonnegative = z.number().nonnegative();
 
@@ -60,6 +69,7 @@ export const roundsRequest = z.strictObject({
 	samplingProbability: probability,
 	noiseMultiplier: positive,
 	rounds,
+	sitesPerPerson,
 });
 
 export const cost = z.object({

@@ -14,7 +14,11 @@ import { fields, figure, table } from "../common/text.ts";
 /** The maximum number of phases into which `--rounds` is divided. */
 const MAX_PHASES = 20;
 
-interface PlanOptions {
+interface SitesOptions {
+	readonly sitesPerPerson?: number;
+}
+
+interface PlanOptions extends SitesOptions {
 	readonly epsilon: number;
 	readonly delta: number;
 	readonly strategy: (typeof allocationStrategies)[number];
@@ -24,13 +28,13 @@ interface PlanOptions {
 	readonly phases?: string;
 }
 
-interface RoundsOptions {
+interface RoundsOptions extends SitesOptions {
 	readonly rounds: number;
 	readonly noise: number;
 	readonly sampling: number;
 }
 
-interface OptimizeOptions {
+interface OptimizeOptions extends SitesOptions {
 	readonly epsilon: number;
 	readonly delta: number;
 	readonly records: number;
@@ -49,6 +53,13 @@ interface AuditOptions {
 	readonly rounds?: number;
 	readonly participants?: number;
 	readonly significance?: number;
+}
+
+function sitesOption(): Option {
+	return new Option(
+		"--sites-per-person <count>",
+		"maximum number of organizations that hold the same person (default: 1)",
+	).argParser(parseInteger);
 }
 
 export function registerPrivacy(program: Command, bind: Bind): void {
@@ -82,7 +93,8 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 			.option(
 				"--phases <file>",
 				"YAML file of phases (name, rounds, samplingProbability, sensitivity, weight), instead of --rounds",
-			),
+			)
+			.addOption(sitesOption()),
 		plan,
 	);
 
@@ -93,15 +105,11 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 			.description("show the cost of additional rounds and how many fit in a dataset's budget")
 			.requiredOption("--rounds <rounds>", "number of rounds", parseInteger)
 			.requiredOption("--noise <multiplier>", "noise multiplier per round", parsePositive)
-			.option(
-				"--sampling <probability>",
-				"probability that a record is sampled in a round",
-				parsePositive,
-				1,
-			),
-		async ({ client, out }, [dataset = ""], { rounds, noise, sampling }) => {
+			.option("--sampling <probability>", "probability that a record is sampled in a round", parsePositive, 1)
+			.addOption(sitesOption()),
+		async ({ client, out }, [dataset = ""], { rounds, noise, sampling, sitesPerPerson }) => {
 			const asked = { dataset, rounds, noiseMultiplier: noise, samplingProbability: sampling };
-			const answer = await (await client()).call("privacy.cost", asked);
+			const answer = await (await client()).call("privacy.cost", { ...asked, ...given({ sitesPerPerson }) });
 			out.result(answer, (cost) =>
 				fields([
 					["epsilon now", figure(cost.before)],
@@ -135,7 +143,7 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 			.requiredOption("--delta <delta>", "total delta, e.g. 1e-6", parsePositive)
 			.requiredOption(
 				"--records <count>",
-				"total records of all organizations, public or estimated",
+				"total records (or persons) of all organizations, public or estimated",
 				parseInteger,
 			)
 			.requiredOption("--parameters <count>", "number of model parameters", parseInteger)
@@ -150,7 +158,8 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 				"maximum gradients to compute in the whole job (default: 100 per record)",
 				parsePositive,
 			)
-			.option("--frontier <epsilons>", "list the best settings for these epsilons, e.g. 0.5,1,2", parseList),
+			.option("--frontier <epsilons>", "list the best settings for these epsilons, e.g. 0.5,1,2", parseList)
+			.addOption(sitesOption()),
 		optimize,
 	);
 
@@ -187,9 +196,9 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 }
 
 async function plan({ client, out }: Session, _: string[], options: PlanOptions): Promise<void> {
-	const { epsilon, delta, strategy, ratio } = options;
+	const { epsilon, delta, strategy, ratio, sitesPerPerson } = options;
 	const phases = (await phasesOf(options)) as ParamsOf<"privacy.plan">["phases"];
-	const asked = { epsilon, delta, strategy, phases, ...given({ ratio }) };
+	const asked = { epsilon, delta, strategy, phases, ...given({ ratio, sitesPerPerson }) };
 	const answer = await (await client()).call("privacy.plan", asked);
 	out.result(answer, (allocation) =>
 		[
@@ -251,13 +260,13 @@ function forecastText(forecast: ResultOf<"privacy.forecast">, out: Output): stri
 }
 
 async function optimize({ client, out }: Session, _: string[], options: OptimizeOptions): Promise<void> {
-	const { epsilon, delta, records, parameters, limit, signal, work, frontier } = options;
+	const { epsilon, delta, records, parameters, limit, signal, work, frontier, sitesPerPerson } = options;
 	const answer = await (await client()).call("privacy.optimize", {
 		epsilon,
 		delta,
 		records,
 		parameters,
-		...given({ utilityLimit: limit, largestWork: work, frontier }),
+		...given({ utilityLimit: limit, largestWork: work, frontier, sitesPerPerson }),
 		...(signal === undefined ? {} : { clipping: [{ norm: 1, signal }] }),
 	});
 	out.result(answer, ({ best, meetsLimit, excess, wouldMeet, frontier: settings }) => {

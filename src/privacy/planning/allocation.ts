@@ -26,6 +26,11 @@ export interface AllocationRequest {
 	readonly phases: readonly Phase[];
 	readonly strategy: Strategy;
 	/**
+	 * The maximum number of participants that add the same person to a sum; 1 by default. It scales the noise of all
+	 * phases by one factor.
+	 */
+	readonly sitesPerPerson?: number | undefined;
+	/**
 	 * Returns one round's utility loss at a noise variance. It must be convex and increasing, and defaults to
 	 * weight x variance. Only `optimal` uses it to allocate.
 	 */
@@ -56,7 +61,7 @@ export interface Allocation {
  *   `privacy.unreachable_target` when no noise is enough
  */
 export function allocate(request: AllocationRequest): Allocation {
-	const { epsilon, delta, phases, strategy } = request;
+	const { epsilon, delta, phases, strategy, sitesPerPerson } = request;
 	requirePhases(phases);
 	const loss = request.loss ?? ((variance, { weight }) => weight * variance);
 	const shape =
@@ -70,6 +75,7 @@ export function allocate(request: AllocationRequest): Allocation {
 			eventOfPhases(
 				phases,
 				shape.map((multiplier) => factor * multiplier),
+				sitesPerPerson,
 			),
 	});
 	const multipliers = shape.map((multiplier) => scale * multiplier);
@@ -79,9 +85,9 @@ export function allocate(request: AllocationRequest): Allocation {
 			rounds: phase.rounds,
 			noiseMultiplier: multipliers[i]!,
 			sigma: multipliers[i]! * phase.sensitivity,
-			epsilonAlone: epsilonBounds(eventOfPhases([phase], [multipliers[i]!]), delta).upper,
+			epsilonAlone: epsilonBounds(eventOfPhases([phase], [multipliers[i]!], sitesPerPerson), delta).upper,
 		})),
-		epsilon: epsilonBounds(eventOfPhases(phases, multipliers), delta).upper,
+		epsilon: epsilonBounds(eventOfPhases(phases, multipliers, sitesPerPerson), delta).upper,
 		delta,
 		loss: totalLoss(phases, multipliers, loss),
 	};

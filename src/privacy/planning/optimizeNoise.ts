@@ -30,6 +30,8 @@ export interface OptimizationRequest {
 	readonly parameters: number;
 	readonly epsilon: number;
 	readonly delta: number;
+	/** The maximum number of participants that add the same person to a sum; 1 by default. */
+	readonly sitesPerPerson?: number | undefined;
 	/** Clipping norms C to choose from, each with its public guess of g(C), 0 < g(C) <= C. */
 	readonly clipping: readonly { readonly norm: number; readonly signal: number }[];
 	/** The maximum number of per-example gradients that the job may compute. */
@@ -119,7 +121,7 @@ const CALIBRATED = 4;
 function promising(request: OptimizationRequest): { samplingProbability: number; steps: number }[] {
 	const mu = 1 / gaussianNoiseMultiplier(request.epsilon, request.delta);
 	const estimate = ({ samplingProbability, steps }: { samplingProbability: number; steps: number }) => {
-		const share = mu / samplingProbability;
+		const share = mu / ((request.sitesPerPerson ?? 1) * samplingProbability);
 		const noiseMultiplier = 1 / Math.sqrt(Math.log1p((share * share) / steps));
 		return noiseMultiplier / (samplingProbability * Math.sqrt(steps));
 	};
@@ -134,12 +136,12 @@ function settingAt(
 	steps: number,
 	epsilon: number,
 ): TrainingSetting {
-	const { delta, parameters, records } = request;
+	const { delta, parameters, records, sitesPerPerson: sites } = request;
 	// Noise scales with C and signal with g(C), so only their ratio matters.
 	const { norm, signal } = request.clipping.reduce((best, one) =>
 		one.signal / one.norm > best.signal / best.norm ? one : best,
 	);
-	const noiseMultiplier = calibrateNoiseMultiplier({ epsilon, delta, samplingProbability, steps });
+	const noiseMultiplier = calibrateNoiseMultiplier({ epsilon, delta, samplingProbability, steps, sites });
 	const noiseToSignal =
 		(noiseMultiplier * norm * Math.sqrt(parameters)) /
 		(samplingProbability * records * signal * Math.sqrt(steps));

@@ -1,6 +1,12 @@
 /** The phases of a budget plan, each a run of identical rounds, and the events that they are charged as. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { composed, gaussian, type PrivacyEvent, poissonSampled, selfComposed } from "../accounting/events.ts";
+import {
+	binomialGaussian,
+	composed,
+	gaussian,
+	type PrivacyEvent,
+	selfComposed,
+} from "../accounting/events.ts";
 
 export interface Phase {
 	readonly name: string;
@@ -36,16 +42,21 @@ export function requirePhases(phases: readonly Phase[]): void {
 /**
  * Returns the composed event of all phases at these noise multipliers. Unsampled Gaussians merge exactly into
  * one by adding 1/z^2, which saves the accountant work.
+ * @param sites the maximum number of participants that add the same person to a sum
  */
-export function eventOfPhases(phases: readonly Phase[], noiseMultipliers: readonly number[]): PrivacyEvent {
+export function eventOfPhases(
+	phases: readonly Phase[],
+	noiseMultipliers: readonly number[],
+	sites = 1,
+): PrivacyEvent {
 	let precision = 0;
 	const sampled = phases.flatMap(({ samplingProbability, rounds }, i) => {
 		const multiplier = noiseMultipliers[i]!;
 		if (samplingProbability === 1) {
-			precision += rounds / multiplier ** 2;
+			precision += rounds / (multiplier / sites) ** 2;
 			return [];
 		}
-		return [selfComposed(poissonSampled(samplingProbability, gaussian(multiplier)), rounds)];
+		return [selfComposed(binomialGaussian(sites, samplingProbability, multiplier), rounds)];
 	});
 	// Round down, so that the merged Gaussian never overstates the noise.
 	const together = precision === 0 ? [] : [gaussian((1 / Math.sqrt(precision)) * (1 - 2 ** -48))];

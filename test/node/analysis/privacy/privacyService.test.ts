@@ -123,6 +123,43 @@ describe("planning", () => {
 		expect(budgets.ledger.spent("small").epsilon).toBeCloseTo(before, 12);
 	});
 
+	it("plans for a person at several organizations", { tags: "slow" }, async () => {
+		// Without sampling, three organizations triple the sensitivity.
+		const target = { epsilon: 1, delta: 1e-6 };
+		const phases = [{ name: "all", rounds: 4, samplingProbability: 1, sensitivity: 1, weight: 1 }];
+		const settings = { records: 1000, parameters: 10, utilityLimit: 1, clipping: [{ norm: 1, signal: 0.3 }] };
+		const grid = { samplingProbabilities: [1], rounds: [4], frontier: [] };
+		const noiseAt = async (sitesPerPerson: number) => {
+			const asked = { ...target, sitesPerPerson };
+			const plan = await privacy.plan({ ...asked, strategy: "optimal", ratio: 1, phases }, context);
+			const { best } = await privacy.optimize({ ...asked, ...settings, ...grid }, context);
+			expect(best.noiseMultiplier / plan.phases[0]!.noiseMultiplier).toBeCloseTo(1, 3);
+			return best.noiseMultiplier;
+		};
+		expect((await noiseAt(3)) / (await noiseAt(1))).toBeCloseTo(3, 2);
+	});
+
+	it("costs a person at several organizations against the fuller partition", { tags: "slow" }, async () => {
+		await budgets.openAccount("tested");
+		const charge = {
+			dataset: "tested",
+			jobId: "test",
+			round: 0,
+			chargeId: "test",
+			attempt: 0,
+			extraDelta: 0,
+		};
+		await budgets.charge([{ ...charge, partition: "heldOut", event: roundEvent(1, 4) }]);
+		const asked = { dataset: "tested", samplingProbability: 0.02, noiseMultiplier: 4 };
+		const ask = (rounds: number, sitesPerPerson = 3) =>
+			privacy.cost({ ...asked, rounds, sitesPerPerson }, context);
+		const { before, largestRounds } = await ask(1);
+		expect(before).toBeCloseTo(budgets.ledger.spent("tested").epsilon, 9);
+		expect(largestRounds).toBeLessThan((await ask(1, 1)).largestRounds / 9);
+		expect((await ask(largestRounds)).fits).toBe(true);
+		expect((await ask(largestRounds + 1)).fits).toBe(false);
+	});
+
 	it("forecasts the end of the budget from the charges' times", async () => {
 		const forecast = await privacy.forecast({ dataset: "small", windowDays: 10.5 }, context);
 		expect(forecast.recentCharges).toBe(100);
