@@ -22,6 +22,9 @@ export interface RoundCharge {
 	readonly standing?: boolean;
 }
 
+/** The cost of all rounds of a job to one partition. It may omit an `extraDelta` that is small. */
+export type TotalCharge = Omit<RoundCharge, "extraDelta"> & { readonly extraDelta?: number };
+
 /** The facts about a contribution on which its charge depends, besides the plan. */
 export interface ContributionFacts {
 	readonly round: number;

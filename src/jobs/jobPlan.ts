@@ -1,7 +1,7 @@
 /** The plan of a job for a given set of participants. Every organization derives the same one. */
 
 import type { ChargeView } from "../privacy/budget/charges.ts";
-import type { ContributionFacts, RoundCharge } from "./charges.ts";
+import type { ContributionFacts, RoundCharge, TotalCharge } from "./charges.ts";
 import type { Passes } from "./passes.ts";
 
 export interface JobPlan {
@@ -14,7 +14,7 @@ export interface JobPlan {
 	/** Returns what a participant charges to its ledger before it sends its contribution to a round. */
 	charges(facts: ContributionFacts): readonly RoundCharge[];
 	/** The charges of all rounds together, to decide whether the job fits a budget. */
-	readonly total: readonly Omit<RoundCharge, "extraDelta">[];
+	readonly total: readonly TotalCharge[];
 	/** Returns an upper estimate of the memory that the job needs at one node. */
 	footprintBytes(facts: FootprintFacts): number;
 	/** The size of the largest message that every participant must accept: an update, or the model. */

@@ -4,7 +4,7 @@
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { ContributionFacts, RoundCharge } from "../../../jobs/charges.ts";
+import type { ContributionFacts, RoundCharge, TotalCharge } from "../../../jobs/charges.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
 import { eventKey } from "../../../privacy/budget/spending.ts";
@@ -22,7 +22,7 @@ import { validatesInputs } from "../robustness/robustnessChoice.ts";
 import { REPORTED_INTEGERS, type ReportPlan, reportEvent } from "./lossReports.ts";
 import { PROOF_TAIL } from "./noise/sharedNoiseBound.ts";
 import { evaluatesCurve } from "./plan.ts";
-import { SAMPLE_TAIL } from "./recordReach.ts";
+import { sampleTailOver } from "./recordReach.ts";
 import type { TrainingPlan } from "./trainingPlan.ts";
 
 /**
@@ -41,27 +41,22 @@ export function trainingCharges(
 		return finalCharges(privacy, plan.final!, who, facts.samplerDistance);
 	const { parameterSigma, metricSigma } = plan.noise[level]!;
 	const slack = { samplerDistance: facts.samplerDistance, epsilon: slackEpsilon(privacy.epsilon) };
-	const roundingTail = plan.compression === undefined ? 0 : ROUNDING_TAIL;
-	// The sensitivity must hold at each of a person's participants, so their tails add up.
 	const sites = sitesOf(privacy);
-	const extraDelta =
+	const ofNoise =
 		privacy.mechanism === "distributed_gaussian"
 			? slackDelta({
 					...slack,
 					sigmaLocal: parameterSigma,
 					length: plan.length,
 					maximumContributors: who.participants,
-				}) +
-				sites * SAMPLE_TAIL +
-				sites * roundingTail +
-				(validatesInputs(spec) ? sites * PROOF_TAIL : 0)
+				})
 			: slackDelta({
 					...slack,
 					sigmaLocal: metricSigma,
 					length: (plan.length + (plan.publicValues ?? 0)) * plan.localSteps * sites,
 					maximumContributors: 1,
-				}) +
-				SAMPLE_TAIL * plan.localSteps * sites;
+				});
+	const extraDelta = withTails(ofNoise, spec, plan);
 	const train = {
 		partition: "train" as const,
 		event: trainingEvent(spec, plan, facts),
@@ -79,26 +74,48 @@ export function trainingCharges(
 		];
 	}
 	if (usesAllRecords(spec)) return [train, { ...train, partition: "heldOut" }];
-	const evaluations =
-		evaluation === undefined ? [] : [{ partition: "heldOut" as const, event: evaluation, extraDelta }];
+	// With several sites, the update's charge counts toward both partitions, so the tails are paid already.
+	const heldOut = { partition: "heldOut" as const, extraDelta: sites > 1 ? ofNoise : extraDelta };
+	const evaluations = evaluation === undefined ? [] : [{ ...heldOut, event: evaluation }];
 	return [train, ...evaluations, ...reportCharges(plan, slack)];
 }
 
 /**
+ * Adds to `delta` the probability that one round's update exceeds its sensitivity, at any of a person's
+ * participants.
+ */
+function withTails(delta: number, spec: ResolvedJobSpec, plan: TrainingPlan): number {
+	const sites = sitesOf(spec.privacy);
+	if (spec.privacy.mechanism === "site_gaussian") return delta + sampleTailOver(sites) * plan.localSteps;
+	const rounding = plan.compression === undefined ? 0 : ROUNDING_TAIL;
+	const proof = validatesInputs(spec) ? PROOF_TAIL : 0;
+	return delta + sampleTailOver(sites) + sites * rounding + sites * proof;
+}
+
+/** Returns the tails of all rounds. */
+function tailsOfJob(spec: ResolvedJobSpec, plan: TrainingPlan): number {
+	return spec.training.rounds * withTails(0, spec, plan);
+}
+
+/**
  * Refuses a job whose sampler slack would not fit delta. The slack is multiplied by e^epsilon, so above an
- * epsilon of about 40 the ledger would refuse the job's rounds.
+ * epsilon of about 40 the ledger would refuse the job's rounds. A job for persons must also have room for its tails.
  * @throws AlthingError `job.invalid`
  */
-export function requireNegligibleSlack(
-	{ privacy, training }: ResolvedJobSpec,
-	plan: TrainingPlan,
-	who: Participation,
-): void {
+export function requireNegligibleSlack(spec: ResolvedJobSpec, plan: TrainingPlan, who: Participation): void {
+	const { privacy, training } = spec;
 	if (privacy.mechanism === "none") return;
+	const tails = privacy.unit === "person" ? tailsOfJob(spec, plan) : 0;
+	if (tails > DELTA_RESERVE * privacy.delta)
+		throw new AlthingError(
+			"job.invalid",
+			`A delta of ${privacy.delta} cannot be guaranteed over this many steps. Rare events, such as an oversized sample, add ${tails.toPrecision(2)}, and at most a hundredth of delta is reserved for them. Raise privacy.delta, or train for fewer steps.`,
+			{ tails },
+		);
 	const values = training.rounds * Math.max(1, plan.localSteps) * plan.length;
 	const samplers = privacy.mechanism === "distributed_gaussian" ? who.participants : sitesOf(privacy);
 	const slack = (1 + Math.exp(privacy.epsilon)) * values * samplers * MAX_SAMPLER_DISTANCE;
-	if (slack <= DELTA_RESERVE * privacy.delta) return;
+	if (slack + tails <= DELTA_RESERVE * privacy.delta) return;
 	throw new AlthingError(
 		"job.invalid",
 		`At epsilon ${privacy.epsilon}, a delta of ${privacy.delta} cannot be guaranteed. The noise sampler's error adds ${slack.toPrecision(2)}, and at most a hundredth of delta is reserved for it. Lower epsilon or raise delta.`,
@@ -137,7 +154,7 @@ export function reportCharges(
  * even run. Other runs cost the same under the job's filter, but an account's filter may weigh them
  * differently.
  */
-export function totalCharges(spec: ResolvedJobSpec, plan: TrainingPlan): Omit<RoundCharge, "extraDelta">[] {
+export function totalCharges(spec: ResolvedJobSpec, plan: TrainingPlan): TotalCharge[] {
 	if (spec.privacy.mechanism === "none") return [];
 	const { rounds } = spec.training;
 	const separation = plan.correlation?.minimumSeparation;
@@ -152,16 +169,18 @@ export function totalCharges(spec: ResolvedJobSpec, plan: TrainingPlan): Omit<Ro
 	const { final } = plan;
 	if (final !== undefined)
 		evaluation.add("final", () => releaseEvent(spec.privacy, 1, final.noiseMultiplier));
+	// Tails grow with a person's participants, and could use up the account's reserve before the job ends.
+	const tails = sitesOf(spec.privacy) > 1 && { extraDelta: tailsOfJob(spec, plan) };
 	if (isClientLevel(spec) || usesAllRecords(spec)) {
 		const event = composed(...training.events(), ...evaluation.events());
 		return [
-			{ partition: "train", event },
-			{ partition: "heldOut", event },
+			{ partition: "train", event, ...tails },
+			{ partition: "heldOut", event, ...tails },
 		];
 	}
 	const reports = plan.report === undefined ? [] : [selfComposed(reportEvent(plan.report), rounds)];
 	return [
-		{ partition: "train", event: composed(...training.events()) },
+		{ partition: "train", event: composed(...training.events()), ...tails },
 		{ partition: "heldOut", event: composed(...evaluation.events(), ...reports) },
 	];
 }

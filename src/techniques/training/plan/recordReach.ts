@@ -37,6 +37,14 @@ export function maxSampleSize(expected: number): number {
 export const SAMPLE_TAIL = 1e-13;
 
 /**
+ * Bounds the probability of an oversized sample at any of a person's participants. At each it is at most e^-32, by
+ * Bernstein's inequality: the margin t = 8 sqrt(m) + 60 has t^2 >= 32 (2 m + 2 t / 3).
+ */
+export function sampleTailOver(sites: number): number {
+	return Math.max(SAMPLE_TAIL, sites * 1.27e-14);
+}
+
+/**
  * Whether a participant's expected sample is within the job's public batch size, as {@link reachOfRecord}
  * requires.
  * @param examples its training records or, with `unit: person`, persons

@@ -1,6 +1,7 @@
 /** The job keys, plan and charges of training with the person as the unit of privacy. */
 import { describe, expect, it } from "vitest";
 import { simulatedJob } from "../../../../src/analysis/simulation/simulatedJob.ts";
+import type { TotalCharge } from "../../../../src/jobs/charges.ts";
 import { composed, gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
 import { pldEpsilon } from "../../../../src/privacy/accounting/pld/index.ts";
 import type { JobSpec } from "../../../../src/techniques/training/job/jobSchema.ts";
@@ -100,6 +101,31 @@ describe("accounting", { tags: ["slow"] }, () => {
 		},
 	);
 
+	it("at several sites charges the tails once a round, and declares their total", () => {
+		const spec = visitsJob({ ...local, sitesPerPerson: 16 }, localSteps);
+		const plan = planTraining(spec, WHO);
+		const facts = { round: 0, level: 0, newCycles: 0, samplerDistance: 0 };
+		const sum = (charges: readonly TotalCharge[]) =>
+			charges.reduce((total, { extraDelta = 0 }) => total + extraDelta, 0);
+		const ofRound = sum(trainingCharges(spec, plan, WHO, facts));
+		const oversized = 16 * plan.localSteps * Math.exp(-32);
+		expect(ofRound / oversized).toBeGreaterThan(1);
+		expect(ofRound / oversized).toBeLessThan(1.01);
+		expect(sum(totalCharges(spec, plan)) / ofRound).toBeCloseTo(steps.rounds, 2);
+	});
+
+	it("refuses a delta that the tails would exceed", () => {
+		const planned = (rounds: number) => {
+			const spec = visitsJob(
+				{ samplingRate: 1, delta: 1e-10, sitesPerPerson: 16 },
+				{ training: { ...steps, rounds } },
+			);
+			return training.jobPlan(spec, WHO, planTraining(spec, WHO));
+		};
+		planned(4);
+		expect(() => planned(5)).toThrow("cannot be guaranteed over this many steps");
+	});
+
 	it("adds a person's sites under shared noise, and composes them under local noise", () => {
 		const charged = (privacy: object, overrides: object) => {
 			const spec = visitsJob({ ...privacy, sitesPerPerson: 3 }, overrides);
@@ -122,7 +148,6 @@ describe("accounting", { tags: ["slow"] }, () => {
 			},
 			gaussian(shared.evaluationMultiplier / 3),
 		]);
-		expect(shared.charges[0]!.extraDelta).toBeGreaterThanOrEqual(3e-13);
 		const own = charged(local, localSteps);
 		expect(own.charges[1]!.event).toEqual(selfComposed(gaussian(own.evaluationMultiplier), 3));
 	});

@@ -22,7 +22,6 @@ import {
 	calibrateSteps,
 	calibrateTraining,
 	releaseEvent,
-	sitesOf,
 } from "../../evaluation/severalSites.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import { levelOf, type ScheduledLevel, scheduledLevels } from "../../job/noiseSchedule.ts";
@@ -61,7 +60,7 @@ export function planSharedNoise(
 	const multipliers = levels.map(({ noiseMultiplier }) => noiseMultiplier);
 	const batch = privacy.unit === "client" ? who.participants : (training.expectedBatch ?? 1);
 	const withinUnit = privacy.clipping === "adaptive" ? unitOfCount(Math.min(...multipliers), batch) : 0;
-	if (outline.compression !== undefined) requireRoomInDelta(privacy, training.rounds);
+	if (outline.compression !== undefined) requireRoomInDelta(privacy.delta, training.rounds);
 	const reach = reachOf(privacy, outline, batch, withinUnit);
 	const counts = {
 		minimumSurvivors: who.minimumSurvivors,
@@ -142,12 +141,8 @@ function evaluationBudget(
 }
 
 /** The tails of stochastic rounding and of sample sizes must fit the reserved part of delta. */
-function requireRoomInDelta(privacy: SharedNoise, rounds: number): void {
-	const { delta } = privacy;
-	const sites = sitesOf(privacy);
-	// With several sites, a round's update and its evaluation are charged to the same budget.
-	const charges = sites === 1 ? 1 : 2 * sites;
-	const most = Math.floor((DELTA_RESERVE * delta) / (charges * (SAMPLE_TAIL + ROUNDING_TAIL)));
+function requireRoomInDelta(delta: number, rounds: number): void {
+	const most = Math.floor((DELTA_RESERVE * delta) / (SAMPLE_TAIL + ROUNDING_TAIL));
 	if (rounds <= most) return;
 	throw new AlthingError(
 		"job.invalid",
