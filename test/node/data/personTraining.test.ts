@@ -196,7 +196,7 @@ it("trains and evaluates personal layers", { tags: ["slow"] }, async () => {
 	const spec = visitsJob(
 		{ mechanism: "site_gaussian", samplingRate: 1, sitesPerPerson: 2 },
 		{
-			model: { kind: "mlp", hidden: [4] },
+			model: { kind: "multilayer_perceptron" },
 			training: { rounds: 1, algorithm: "fedavg", localBatch: 64 },
 			personalization: { method: "fedper" },
 		},
