@@ -22,7 +22,7 @@ interface Asked {
 
 /** Returns the total cost of all rounds of a plan, in the unit of the job's guarantee. */
 export function costsOf({ total }: Pick<JobPlan, "total">, protects: Protected | undefined): Cost[] {
-	return withUnit(total, protects).map((cost) => ({ ...cost, extraDelta: 0 }));
+	return withUnit(total, protects).map((cost) => ({ ...cost, extraDelta: cost.extraDelta ?? 0 }));
 }
 
 interface BudgetRefusal {
@@ -51,6 +51,15 @@ export function refusalByBudget(
 			return { code: "budget.unit", reason: `${name} ${PERSONS_ONLY}` };
 	}
 	if (costs.length === 0 || ledger.affords(dataset, costs, { jobId, analyst })) return undefined;
+	const withoutSlack = costs.map((cost) => ({ ...cost, extraDelta: 0 }));
+	if (
+		costs.some(({ extraDelta }) => extraDelta > 0) &&
+		ledger.affords(dataset, withoutSlack, { jobId, analyst })
+	)
+		return {
+			code: "budget.exceeded",
+			reason: `its steps would use up the part of delta that ${nameOf(path[0]!)} reserves for rare events. Train for fewer steps`,
+		};
 	const limited = path.find((account) => account.analysts.has(analyst));
 	if (limited !== undefined && ledger.affords(dataset, costs, { jobId })) {
 		const limit = limited.analysts.get(analyst)?.epsilonLimit;

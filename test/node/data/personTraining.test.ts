@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import { JobStream } from "../../../node/data/streaming/jobStream.ts";
+import { streamOffer } from "../../../node/data/streaming/offer.ts";
 import { PersonEvaluation } from "../../../node/data/streaming/personEvaluation.ts";
 import { batchOfExamples } from "../../../src/data/batches/exampleBatches.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
@@ -15,13 +16,12 @@ import type { CorrelationHistory } from "../../../src/privacy/correlatedNoise/en
 import { setRecorder } from "../../../src/privacy/mechanisms/recording.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { LocalTrainer } from "../../../src/techniques/training/local/contribution.ts";
+import { roundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
 import { initialState } from "../../../src/techniques/training/release/globalState.ts";
 import { emptySite, TestFederation, WHO } from "../../src/techniques/training/federation.ts";
-import { VISITS, visitLines, visitsJob, PER_PERSON } from "../../src/techniques/training/visits.ts";
+import { PER_PERSON, VISITS, visitLines, visitsJob } from "../../src/techniques/training/visits.ts";
 import { partsOf, SETTINGS, surveyed, unread } from "./reading.ts";
-import { streamOffer } from "../../../node/data/streaming/offer.ts";
-import { roundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 
 const splitKey = new Uint8Array(32).fill(9);
 let folder: string;
@@ -196,7 +196,7 @@ it("trains and evaluates personal layers", { tags: ["slow"] }, async () => {
 	const spec = visitsJob(
 		{ mechanism: "site_gaussian", samplingRate: 1, sitesPerPerson: 2 },
 		{
-			model: { kind: "multilayer_perceptron" },
+			model: { kind: "multilayer_perceptron", hidden: [4] },
 			training: { rounds: 1, algorithm: "fedavg", localBatch: 64 },
 			personalization: { method: "fedper" },
 		},

@@ -140,6 +140,22 @@ it("the memory estimate covers all rows of the persons, and shows only their pow
 	expect(refusal(2 ** 14 + 1, 1)).toEqual(refusal(2 ** 15, 1));
 });
 
+it("a job whose tails would use up the account's reserve of delta is refused before approval", () => {
+	const refusal = (extraDelta: number) => {
+		const total = [{ partition: "train", event: gaussian(3), extraDelta }] as const;
+		const costs = costsOf({ total }, { person: { sitesPerPerson: 2 } });
+		return refusalByBudget(personLedger(), {
+			dataset: "visits",
+			jobId: "job",
+			analyst: keys[0]!.peer,
+			at: stamp.at,
+			costs,
+		});
+	};
+	expect(refusal(1e-5 / 1025)).toBeUndefined();
+	expect(refusal(1e-5 / 1023)?.reason).toContain("reserves for rare events");
+});
+
 it("training and evaluation together cost the stated epsilon at several organizations", {
 	tags: "slow",
 }, () => {
