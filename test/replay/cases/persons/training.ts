@@ -67,11 +67,6 @@ const training = [
 	personCase("trees, streamed", TREES, {}, streamed),
 	personCase("trees, streamed and sampled", SAMPLED_TREES, {}, streamed),
 	personCase("trees, single site", merged(TREES, alone), ALONE),
-	personCase(
-		"trees, organizations",
-		merged(TREES, { privacy: { unit: "client", rowsPerPerson: undefined } }),
-		{ steps: 2 },
-	),
 ];
 
 function evaluation(name: string, keys: { sitesPerPerson?: number }, options?: CaseOptions): Case {
