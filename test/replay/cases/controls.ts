@@ -41,7 +41,7 @@ const perPerson = {
 	technique: "differential_privacy",
 	data: { set: "clinic" },
 	model: { kind: "multilayer_perceptron", hidden: [4] },
-	training: { algorithm: "fedsgd", rounds: 1, expectedBatch: 40 },
+	training: { algorithm: "fedsgd", rounds: 1, expectedBatch: 2000 },
 	privacy: { ...histogram.privacy, unit: "person", samplingRate: 0.5, clippingNorm: 0.1 },
 };
 

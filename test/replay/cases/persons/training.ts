@@ -27,7 +27,7 @@ const NETWORK = job("federated_learning", {
 	privacy: { ...shared, samplingRate: 0.5, clippingNorm: 0.1, rowsPerPerson: 5 },
 });
 const LOCAL_STEPS = merged(NETWORK, {
-	training: { algorithm: "fedavg", expectedBatch: undefined, localBatch: 40 },
+	training: { algorithm: "fedavg", expectedBatch: undefined, localBatch: 100 },
 	privacy: own,
 });
 const CORRELATED = merged(NETWORK, {
@@ -86,11 +86,7 @@ function evaluation(name: string, keys: { sitesPerPerson?: number }, options?: C
 const unsampled = { ...NO_DROPOUTS, privacy: { ...twice, samplingRate: 1 } };
 const atTwoSites = [
 	personCase("two sites, network", merged(NETWORK, unsampled), TWO_SITES),
-	personCase(
-		"two sites, local steps",
-		merged(LOCAL_STEPS, { ...unsampled, training: { localBatch: 100 } }),
-		TWO_SITES,
-	),
+	personCase("two sites, local steps", merged(LOCAL_STEPS, unsampled), TWO_SITES),
 	personCase("two sites, trees", merged(TREES, unsampled), TWO_SITES),
 	personCase(
 		"two sites, trees with own noise",
