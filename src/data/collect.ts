@@ -1,7 +1,8 @@
 /** Loads a record source into memory. The records are bit for bit the same as those of a streamed pass. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { Rows } from "./batches/plannedBatches.ts";
-import { chunksUntil, type Part, passOver } from "./batches/streamedPass.ts";
+import { type Part, passOver } from "./batches/streamedPass.ts";
+import { chunksUntil } from "./cancellation.ts";
 import type { RecordSource } from "./columns.ts";
 import type { CodedRecords } from "./dataset.ts";
 import { FeatureEncoder } from "./features/featureEncoder.ts";

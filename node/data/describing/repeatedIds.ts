@@ -3,7 +3,7 @@
  * heuristic, so it only ever causes a warning.
  */
 import { hash } from "node:crypto";
-import { chunksUntil } from "../../../src/data/batches/streamedPass.ts";
+import { chunksUntil } from "../../../src/data/cancellation.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { matchesNobody } from "../../../src/data/keys/fields.ts";

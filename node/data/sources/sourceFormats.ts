@@ -3,7 +3,7 @@
  * every later pass.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { chunksUntil } from "../../../src/data/batches/streamedPass.ts";
+import { chunksUntil } from "../../../src/data/cancellation.ts";
 import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { decideFormats } from "../../../src/data/formats/decideFormats.ts";

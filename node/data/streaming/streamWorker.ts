@@ -1,6 +1,6 @@
 /** Worker thread that reads a dataset for one job, query or registration. */
 
-import { chunksUntil } from "../../../src/data/batches/streamedPass.ts";
+import { chunksUntil } from "../../../src/data/cancellation.ts";
 import { collectParts, collectRecords } from "../../../src/data/collect.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { hasTrainingUnits } from "../../../src/data/derivation/cohortSource.ts";

@@ -7,6 +7,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
+import { passEnded } from "../cancellation.ts";
 import { type ColumnChunk, RecordShaper, type RecordSource } from "../columns.ts";
 import { personAt } from "../persons/personHash.ts";
 import type { DatasetSchema } from "../schema.ts";
@@ -131,32 +132,6 @@ export async function passOver(request: PassRequest): Promise<PassResult> {
 	record.fill(0);
 	if (base !== (request.knownRows ?? base)) throw changed(source.name);
 	return { rows: base, trainingRows: seen - heldOutRows, heldOutRows, batches };
-}
-
-/** Yields a source's chunks, and interrupts the source when the signal aborts. */
-export async function* chunksUntil<Chunk>(
-	source: Pick<RecordSource, "name" | "interrupt"> & { chunks(): AsyncIterable<Chunk> },
-	signal: AbortSignal | undefined,
-): AsyncIterable<Chunk> {
-	const interrupt = () => source.interrupt();
-	signal?.addEventListener("abort", interrupt);
-	try {
-		for await (const chunk of source.chunks()) {
-			if (signal?.aborted) break;
-			yield chunk;
-		}
-	} catch (error) {
-		// The source's error about the interruption is replaced below.
-		if (!signal?.aborted) throw error;
-	} finally {
-		signal?.removeEventListener("abort", interrupt);
-	}
-	if (signal?.aborted) throw passEnded(source.name);
-}
-
-/** Returns the error for a pass whose signal has aborted. */
-export function passEnded(source: string): AlthingError {
-	return new AlthingError("data.pass_ended", `The pass over ${source} was canceled.`);
 }
 
 /** Decides which steps select a record. */

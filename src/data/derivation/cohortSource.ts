@@ -6,7 +6,7 @@
 
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
-import { chunksUntil } from "../batches/streamedPass.ts";
+import { chunksUntil } from "../cancellation.ts";
 import type { ColumnChunk, RecordSource, RowSides } from "../columns.ts";
 import { personAt } from "../persons/personHash.ts";
 import type { EffectiveSchema, RegisteredSchema } from "../schema.ts";

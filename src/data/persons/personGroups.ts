@@ -3,7 +3,7 @@
  * files by person, and so is each file that is still too large.
  */
 import { tmpdir } from "node:os";
-import { chunksUntil, passEnded } from "../batches/streamedPass.ts";
+import { chunksUntil, passEnded } from "../cancellation.ts";
 import type { ColumnChunk, RecordSource } from "../columns.ts";
 import type { CodedRecords } from "../dataset.ts";
 import { noPerson } from "./drawRows.ts";

@@ -3,7 +3,7 @@
  * but never a cell. The counts are exact, so only the operator may see them.
  */
 
-import { chunksUntil } from "../batches/streamedPass.ts";
+import { chunksUntil } from "../cancellation.ts";
 import type { ColumnChunk, RecordSource } from "../columns.ts";
 import { columnsOf, dayBounds, type FeatureColumn } from "../features/featureColumns.ts";
 import type { PersonSummary } from "../persons/personSurvey.ts";

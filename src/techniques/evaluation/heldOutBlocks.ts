@@ -1,5 +1,5 @@
 /** Reads a participant's test set in blocks, as codes and as network inputs. */
-import { chunksUntil } from "../../data/batches/streamedPass.ts";
+import { chunksUntil } from "../../data/cancellation.ts";
 import { type ColumnChunk, RecordShaper, type RecordSource } from "../../data/columns.ts";
 import { boundedRows } from "../../data/persons/drawRows.ts";
 import { type GroupingOptions, type PersonBlock, personGroups } from "../../data/persons/personGroups.ts";

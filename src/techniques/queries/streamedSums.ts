@@ -3,7 +3,7 @@
  * distribution if rows of a person are drawn.
  */
 
-import { chunksUntil } from "../../data/batches/streamedPass.ts";
+import { chunksUntil } from "../../data/cancellation.ts";
 import type { RecordSource } from "../../data/columns.ts";
 import type { CodedRecords } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";

@@ -1,6 +1,6 @@
 /** Reads the records that a PSI job compares: the rows of its cohort, or one record for each person among them. */
 import { AlthingError } from "../../../../crypto/error.ts";
-import { chunksUntil } from "../../../data/batches/streamedPass.ts";
+import { chunksUntil } from "../../../data/cancellation.ts";
 import type { RecordSource } from "../../../data/columns.ts";
 import { ChunkDeriver } from "../../../data/derivation/deriveChunk.ts";
 import { isKeyedByPerson } from "../../../data/features/keyColumns.ts";

@@ -1,6 +1,6 @@
 /** The streaming passes over a dataset's keys. */
 
-import { chunksUntil } from "../../../data/batches/streamedPass.ts";
+import { chunksUntil } from "../../../data/cancellation.ts";
 import type { RecordSource } from "../../../data/columns.ts";
 import type { KeyForms } from "../../../data/keys/keyForms.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
