@@ -45,6 +45,7 @@ const AREAS: Readonly<Record<string, string>> = {
 	mpc: "Secure multi-party computation.",
 	network: "Connections between nodes.",
 	node: "The node's process.",
+	offers: "Dataset schemas that members publish.",
 	opening: "Requests for threshold decryption.",
 	policy: "Refusals by your organization's policy.",
 	privacy: "Differential privacy mechanisms, accounting and planning.",

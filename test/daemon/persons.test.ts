@@ -1,0 +1,93 @@
+/** A study on hospital tables at three daemons: mapped, filtered, trained per person, exported and run in Python. */
+import { readFile } from "node:fs/promises";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { runCli } from "../node/cli/cli.ts";
+import { HAS_RUNTIMES, python } from "../node/models/trees/python.ts";
+import type { Fleet } from "./fleet.ts";
+import {
+	accuracyOf,
+	althing,
+	COHORT,
+	completed,
+	illnessJob,
+	isInCohort,
+	predicted,
+	startHospitals,
+	visitsOf,
+	writeYaml,
+} from "./visits.ts";
+
+const UNSEEN = visitsOf(3, 600).filter(isInCohort);
+
+let fleet: Fleet;
+let job = "";
+let probabilities: number[];
+
+beforeAll(async () => {
+	fleet = await startHospitals("person", { privacyFloor: { privacyUnit: "person" } });
+	job = await completed(fleet, illnessJob("person"));
+	probabilities = await predicted(fleet, job, UNSEEN);
+});
+
+afterAll(() => fleet?.end());
+
+describe("three hospitals with many visits for each patient", () => {
+	it("train a good model at epsilon 2 per person, as its card says", async () => {
+		expect(accuracyOf(probabilities, UNSEEN)).toBeGreaterThan(0.75);
+		for (const node of fleet.nodes)
+			expect(await node.call("budget.audit", {})).toMatchObject({ differences: [], overdrawn: [] });
+		const { stdout } = await runCli(["--data-dir", fleet.node(2).directory, "model", "show", job]);
+		expect(stdout).toContain("all rows of one person");
+		expect(stdout).toContain("ward in ('cardiology', 'icu')");
+	});
+
+	it.each([1, 2])("predict the same from the own names, units and codes of hospital %i", async (hospital) => {
+		const own = await predicted(fleet, job, UNSEEN, hospital);
+		expect(Math.max(...own.map((value, row) => Math.abs(value - probabilities[row]!)))).toBeLessThan(1e-5);
+	});
+
+	it.skipIf(!HAS_RUNTIMES)("export a model that derives its columns in Python", async () => {
+		const { directory } = fleet.node(0);
+		await althing(
+			fleet.node(0),
+			"model",
+			"export",
+			job,
+			"--format",
+			"onnx",
+			"--output",
+			directory,
+			"--force",
+		);
+		const manual = await readFile("docs/how-to/export-models.md", "utf8");
+		const [, script] = /```python\n(import numpy, onnxruntime[^`]*)```/.exec(manual)!;
+		const printed = await python(["-c", `${script}print(answers[:, -1].tolist())`], directory);
+		const answers: number[] = JSON.parse(printed.trim().split("\n").at(-1)!);
+		expect(answers).toHaveLength(UNSEEN.length);
+		expect(Math.max(...answers.map((value, row) => Math.abs(value - probabilities[row]!)))).toBeLessThan(
+			1e-5,
+		);
+	});
+
+	it("count the cohort's persons, not its rows", async () => {
+		const cohort = [0, 1, 2].flatMap((hospital) => visitsOf(hospital).filter(isInCohort));
+		const where = ["--data", "admissions", "--where", COHORT.where];
+		const privacy = ["--federation", "--epsilon", "2", "--delta", "1e-6"];
+		const answer = await althing(fleet.node(0), "query", "persons", ...where, ...privacy);
+		const persons = new Set(cohort.map(({ patient_id }) => patient_id)).size;
+		expect(Math.abs(answer.persons.value - persons)).toBeLessThan(30);
+	});
+
+	it("refuse a job that protects only rows, before anybody is asked", async () => {
+		const file = await writeYaml(fleet.node(0), "rows.yaml", illnessJob("record"));
+		const { code, stdout, stderr } = await runCli([
+			"--data-dir",
+			fleet.node(0).directory,
+			"job",
+			"check",
+			file,
+		]);
+		expect(code).not.toBe(0);
+		expect(stdout + stderr).toContain("privacy.unit");
+	});
+});
