@@ -85,7 +85,8 @@ function sizeText(spec: Specification): string {
 	const size = "public size: a declared capacity or a rounded count";
 	const { promise } = traitsOf(spec);
 	if (promise?.person === undefined && spec.data.description?.person === undefined) return size;
-	return `${size} of persons${promise?.person === undefined ? ", and a rounded count of rows" : ""}`;
+	if (promise?.person === undefined) return `${size} of persons, and a rounded count of rows`;
+	return `${size} of persons; in a refusal for lack of memory, the count of rows up to a power of two`;
 }
 
 function statedItem(

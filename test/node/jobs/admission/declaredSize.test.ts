@@ -47,7 +47,7 @@ it("declares persons for a job with DP, and rows only for one that discloses the
 		stateDisclosure(spec, { nameOf: String }).items.find(({ id }) => id === "public_size")?.protectionText,
 	]);
 	expect(seen).toEqual([
-		[1000, expect.stringMatching(/count of persons$/)],
+		[1000, expect.stringMatching(/count of persons; in a refusal for lack of memory/)],
 		[7000, expect.stringMatching(/count of rows$/)],
 	]);
 });
