@@ -44,17 +44,23 @@ export class JobDrafts {
 		const who = this.#parts.decisions.expected(resolved, charter);
 		const plan = await this.#parts.work.plan(resolved, who, self.peer);
 		requireMessageRoom(plan, this.#options.limits.messageBytes);
-		await this.#requireStart(resolved);
+		notices.push(...(await this.#checkStart(resolved)));
 		return { spec: resolved, charter, submitter: self.peer, who, plan, notices };
 	}
 
 	/**
 	 * The submitter must have the starting model, because the others fetch it from there.
+	 * @returns notices for the submitter
 	 * @throws AlthingError `job.no_starting_model`
 	 */
-	async #requireStart(spec: ResolvedSpecification): Promise<void> {
+	async #checkStart(spec: ResolvedSpecification): Promise<string[]> {
 		const { start } = traitsOf(spec);
-		if (start === undefined || (await this.#options.startingModels.find(start)) !== undefined) return;
+		if (start === undefined) return [];
+		const { startingModels } = this.#options;
+		if ((await startingModels.find(start)) !== undefined) {
+			const warning = await startingModels.columnsWarning(start, spec.data.description!);
+			return warning === undefined ? [] : [warning];
+		}
 		throw new AlthingError(
 			"job.no_starting_model",
 			`model ${start.hash} is not on this node. Import it with \`althing model import\`, or use a hash from \`althing model show\`. A restarted trainer has new parameters, so copy \`model\` from \`althing trainer show\` again`,

@@ -80,6 +80,7 @@ export class Models implements ModelService {
 		this.starting = new StartingModels({
 			store,
 			trained: (hash) => this.#trainedAs(hash),
+			trainedWith: async (hash) => (await this.#withHash(hash))?.spec.data.description,
 			attached,
 			largestBytes: largestStartBytes,
 		});
@@ -236,10 +237,13 @@ export class Models implements ModelService {
 
 	/** Finds a job's single global network by the hash on its card. */
 	async #trainedAs(hash: string): Promise<TrainedModel | undefined> {
-		const found = (await this.#store.models.list()).find((model) => factsOf(model).canonicalHash === hash);
-		if (found === undefined) return undefined;
-		const { model } = await this.#recorded.load(found);
+		const model = (await this.#withHash(hash))?.model;
 		return model instanceof JobNetwork ? await model.onlyCommon() : undefined;
+	}
+
+	async #withHash(hash: string): Promise<LoadedModel | undefined> {
+		const found = (await this.#store.models.list()).find((model) => factsOf(model).canonicalHash === hash);
+		return found && (await this.#recorded.load(found));
 	}
 }
 

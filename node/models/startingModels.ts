@@ -4,6 +4,9 @@
  * restart needs them.
  */
 import { z } from "zod";
+import { hasSameExpressions } from "../../src/data/derivation/narrowing.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { isSameShape } from "../../src/jobs/keys/describedRecords.ts";
 import type { StartingModel } from "../../src/jobs/traits.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { float32AsBytes } from "../../src/learning/littleEndian.ts";
@@ -19,6 +22,8 @@ export interface StartingModelsOptions {
 	readonly store: Pick<Store, "blobs" | "collection">;
 	/** Looks up the global model of a local job by hash. */
 	readonly trained: (hash: string) => Promise<TrainedModel | undefined>;
+	/** Looks up the schema with which a local job trained the model with this hash. */
+	readonly trainedWith?: (hash: string) => Promise<DatasetSchema | undefined>;
 	/** Looks up an attached trainer's initial parameters by hash. */
 	readonly attached?: (hash: string) => Float32Array | undefined;
 	/** The maximum size of parameters that other members accept in one transfer. */
@@ -62,6 +67,17 @@ export class StartingModels {
 		if (elsewhere === undefined) return undefined;
 		await this.take(start, float32AsBytes(elsewhere));
 		return await this.#read(start);
+	}
+
+	/**
+	 * Returns a warning if a job reads other columns than the local job that trained its starting model. The hash
+	 * fixes only their number. It is no error, since a model may be fine-tuned on purpose.
+	 */
+	async columnsWarning({ hash }: StartingModel, schema: DatasetSchema): Promise<string | undefined> {
+		const trained = await this.#options.trainedWith?.(hash);
+		if (trained === undefined || (isSameShape(trained, schema) && hasSameExpressions(trained, schema)))
+			return undefined;
+		return "The starting model was trained with other features, derived columns or another label than this job uses, so its weights may not fit. `althing model show` lists them.";
 	}
 
 	async #read(start: StartingModel): Promise<Float32Array | undefined> {

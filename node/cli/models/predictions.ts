@@ -1,5 +1,6 @@
 /** Streams a model's predictions, or its normalized inputs, for a file of records. */
 
+import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import { cohortTest, featureComputation } from "../../../src/data/derivation/modelInputs.ts";
 import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
@@ -105,6 +106,8 @@ function cohortWarning(schema: DatasetSchema, { count, outsideCohort }: CheckedR
 	const test = cohortTest(schema);
 	if (test === undefined || outsideCohort === 0) return undefined;
 	const trained = `The model was trained on rows where ${test.condition.text}.`;
+	// A positional file's label is never read, so adding it would not help.
+	if (outsideCohort === undefined && "count" in registeredSchemaOf(schema).features) return trained;
 	return outsideCohort === undefined
 		? `${trained} To count the rows outside this cohort, the file needs readable columns ${test.inputs.map(({ name }) => name).join(", ")}.`
 		: `${trained} Rows outside this cohort: ${outsideCohort} of ${count}. None is left out.`;

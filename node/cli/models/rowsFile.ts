@@ -100,6 +100,9 @@ async function rowsFor(
 			isNamed: true,
 			...more,
 		});
+	const { from } = model.derivation;
+	// A file's own names mean nothing to a positional schema, so the file needs all its columns.
+	if ("count" in from.features) return readNamed(unlabelled(from));
 	const withCohort = cohortSchema(model);
 	if (withCohort !== undefined)
 		try {

@@ -2,6 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { checkExpression } from "../expressions/check.ts";
 import type { Expression, ValueType } from "../expressions/expression.ts";
+import { ListedValues } from "../expressions/limits.ts";
 import { MAX_DERIVATION_LENGTH } from "../features/derivationKeys.ts";
 import { columnsOf, type FeatureColumn } from "../features/featureColumns.ts";
 import { keyColumnsOf } from "../features/keyColumns.ts";
@@ -30,7 +31,12 @@ export function readableColumns({ features, label }: RegisteredSchema): readonly
 		...columnsOf(features),
 		label.kind === "class"
 			? { name, kind: "category", values: label.classes.map(normalText) }
-			: { name, kind: "number", bounds: label.bounds },
+			: {
+					name,
+					kind: "number",
+					bounds: label.bounds,
+					...(label.missingValues && { missingValues: label.missingValues }),
+				},
 	];
 }
 
@@ -50,15 +56,16 @@ export function compileDerivation({ from, where, columns }: Derivation): Compile
 	];
 	const taken = new Set([...types.keys(), ...hidden].map(caseless));
 	const derived = new Map<string, Expression>();
+	const listed = new ListedValues();
 	for (const { name, expression: text } of columns) {
 		if (taken.has(caseless(name)))
 			throw invalidDerivation(`derive.${name}`, "another column has this name. Choose a new one.");
 		taken.add(caseless(name));
-		const expression = checked(`derive.${name}`, text, types);
+		const expression = checked(`derive.${name}`, text, types, listed);
 		derived.set(name, expression);
 		types.set(name, expression.type);
 	}
-	const condition = where === undefined ? undefined : checked("where", where, types);
+	const condition = where === undefined ? undefined : checked("where", where, types, listed);
 	if (condition !== undefined && condition.type.kind !== "yes-no")
 		throw invalidDerivation("where", `must be a condition, such as age > 50, not a ${condition.type.kind}.`);
 	return { derived, where: condition };
@@ -77,9 +84,14 @@ function registeredTypes(schema: RegisteredSchema): Map<string, ValueType> {
 	return types;
 }
 
-function checked(key: string, text: string, types: ReadonlyMap<string, ValueType>): Expression {
+function checked(
+	key: string,
+	text: string,
+	types: ReadonlyMap<string, ValueType>,
+	listed: ListedValues,
+): Expression {
 	try {
-		return checkExpression(text, types);
+		return checkExpression(text, types, listed);
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
 		throw new AlthingError(error.code, `data.${key}: ${error.message}`, {

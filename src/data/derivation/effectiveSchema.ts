@@ -19,6 +19,9 @@ import { derivedFeature } from "./derivedFeature.ts";
 /** Decides the default features. A model must not see the sources of its label, and statistics may use any column. */
 export type ColumnUse = "model" | "statistics";
 
+/** An effective schema lists its columns one by one, and must fit in a signed job. */
+export const MAX_POSITIONAL_COLUMNS = 800;
+
 type Columns = ReadonlyMap<string, FeatureColumn>;
 
 /** Returns the schema that a dataset is registered with, given that schema or an effective one. */
@@ -33,7 +36,7 @@ export function registeredSchemaOf(schema: DatasetSchema): RegisteredSchema {
 export function effectiveSchema(from: RegisteredSchema, keys: DerivationKeys, use: ColumnUse): DatasetSchema {
 	const [firstKey] = Object.keys(derivationKeysIn(keys) ?? {});
 	if (firstKey === undefined) return from;
-	requireNamedColumns(from, firstKey);
+	requireReadableColumns(from, firstKey);
 	const derivation = canonicalDerivation(from, keys);
 	// Compile the stored text, so that a job whose canonical form exceeds a limit is refused before it runs.
 	const compiled = compileDerivation(derivation);
@@ -88,16 +91,18 @@ export function labelName({ label }: Pick<DatasetSchema, "label">): string | und
 	return label.kind === "none" ? undefined : normalText(label.column);
 }
 
-function requireNamedColumns({ name, features }: RegisteredSchema, key: string): void {
+function requireReadableColumns({ name, features, label }: RegisteredSchema, key: string): void {
 	if ("heldBy" in features)
 		throw invalidDerivation(
 			key,
 			`a trainer holds the records of "${name}", so the node cannot read their columns. Select rows and columns in the trainer.`,
 		);
-	if ("count" in features)
+	if (!("count" in features)) return;
+	const isLabel = (column: FeatureColumn) => column.name === labelName({ label });
+	if (features.count > MAX_POSITIONAL_COLUMNS || columnsOf(features).some(isLabel))
 		throw invalidDerivation(
 			key,
-			`schema "${name}" matches columns by position, so a name could mean another column at each organization. Register the dataset with named columns; \`althing data describe FILE\` drafts such a schema.`,
+			`schema "${name}" matches columns by position. A job calls them "column 1", "column 2" and so on, which needs at most ${MAX_POSITIONAL_COLUMNS} of them and another name for the label. Register the dataset with named columns; \`althing data describe FILE\` drafts such a schema.`,
 		);
 }
 
@@ -150,7 +155,11 @@ function unusedByDefault(
 ): ReadonlySet<string | undefined> {
 	const name = labelName({ label });
 	if (use === "statistics" || name === undefined) return new Set([name]);
-	return new Set([labelName(from), ...withSources(compiled, [name])]);
+	const unused = new Set([labelName(from), ...withSources(compiled, [name])]);
+	// A column that is computed from the label or its sources gives the label away just as they do.
+	for (const [derived, { columns }] of compiled.derived)
+		if (columns.some((source) => unused.has(source))) unused.add(derived);
+	return unused;
 }
 
 function defaultFeatures(columns: Columns, unused: ReadonlySet<string | undefined>): FeatureColumn[] {
@@ -158,7 +167,7 @@ function defaultFeatures(columns: Columns, unused: ReadonlySet<string | undefine
 	if (features.length > 0) return features;
 	throw invalidDerivation(
 		"features",
-		"no column is left besides the label and its sources. List the features.",
+		"no column is left besides the label, its sources and what is computed from them. List the features.",
 	);
 }
 

@@ -84,8 +84,6 @@ function computationOf(
 function inputColumns(schema: RegisteredSchema): readonly ReadColumn[] {
 	const { label } = schema;
 	const columns = readableColumns(schema);
-	if (label.kind === "number" && label.missingValues !== undefined)
-		return columns.with(-1, { ...columns.at(-1)!, missingValues: label.missingValues });
 	if (label.kind !== "class" || label.otherwise === undefined) return columns;
 	const otherCode = categoryIndex(label.classes)(label.otherwise);
 	return [...columns.slice(0, -1), { ...columns.at(-1)!, otherCode }];

@@ -1,10 +1,11 @@
-/** Relates the derivation of an evaluation to that of the model which it evaluates. */
+/** Relates the derivation of a job to that of the model which it evaluates or starts from. */
 import { isDeepStrictEqual } from "node:util";
 import type { Expression } from "../expressions/expression.ts";
 import { type DerivationKeys, derivationKeysIn } from "../features/derivationKeys.ts";
+import { columnsOf } from "../features/featureColumns.ts";
 import type { DatasetSchema, Derivation } from "../schema.ts";
-import { compileDerivation } from "./compile.ts";
-import { derivationKeysOf } from "./effectiveSchema.ts";
+import { compileDerivation, withSources } from "./compile.ts";
+import { derivationKeysOf, labelName } from "./effectiveSchema.ts";
 
 /**
  * Returns the keys of an evaluation: the model's, with its cohort narrowed by the evaluation's own `where`.
@@ -29,6 +30,19 @@ export function followsDerivation(
 	if (job === undefined) return false;
 	const isComputed = (column: object) => job.columns.some((other) => isDeepStrictEqual(column, other));
 	return model.columns.every(isComputed) && isWithin(job, { ...job, where: model.where });
+}
+
+/** Whether two schemas compute their derived features and label in the same way. Their cohorts may differ. */
+export function hasSameExpressions(one: DatasetSchema, other: DatasetSchema): boolean {
+	return isDeepStrictEqual(usedExpressions(one), usedExpressions(other));
+}
+
+function usedExpressions(schema: DatasetSchema): Map<string, string> {
+	if (schema.derivation === undefined) return new Map();
+	const names = [labelName(schema) ?? [], columnsOf(schema.features).map(({ name }) => name)].flat();
+	const used = withSources(compileDerivation(schema.derivation), names);
+	const columns = schema.derivation.columns.filter(({ name }) => used.has(name));
+	return new Map(columns.map(({ name, expression }) => [name, expression]));
 }
 
 /** Whether one `where` repeats every condition that the other joins with `and`. Both read the same columns. */

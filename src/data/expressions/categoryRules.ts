@@ -8,12 +8,11 @@ import type { CategoryType } from "./expression.ts";
 import { invalid } from "./limits.ts";
 import { excerpt, literalNumber, type Operand, type Typed } from "./operands.ts";
 import type { StepList, Term } from "./stepList.ts";
-import { quotedText } from "./syntax.ts";
+import { quotedText, shortList } from "./syntax.ts";
 
 export type Category = Operand & { readonly type: CategoryType };
 
 const UNLISTED = -1;
-const VALUES_SHOWN = 8;
 
 /** Lookups in a type's lists, built once for all the comparisons with it. */
 const lookups = new WeakMap<CategoryType, { indexOf: (text: string) => number; ambiguous: Set<string> }>();
@@ -53,8 +52,7 @@ function choices(text: string, { values }: CategoryType): string {
 	// Edit distance is quadratic, and a peer chooses the text.
 	const meant = text.length > 64 ? undefined : nearest(text, values);
 	if (meant !== undefined) return `Did you mean ${quotedText(meant)}?`;
-	const more = values.length > VALUES_SHOWN ? ` and ${values.length - VALUES_SHOWN} more` : "";
-	return `Use one of ${values.slice(0, VALUES_SHOWN).map(quotedText).join(", ")}${more}.`;
+	return `Use one of ${shortList(values, quotedText)}.`;
 }
 
 /** Tests whether a category is one of some literals, in one step. */

@@ -3,12 +3,12 @@ import { nearest } from "../../yaml/nearest.ts";
 import { literalDay, validDate } from "./calendar.ts";
 import type { Expression, ValueType } from "./expression.ts";
 import { functionOf } from "./functions.ts";
-import { checkLength, invalid } from "./limits.ts";
+import { checkLength, invalid, ListedValues } from "./limits.ts";
 import { type Operand, type Typed, termAs, typed } from "./operands.ts";
 import { additive, among, applied, cast, equal, greater, less, unified } from "./operations.ts";
 import { parse } from "./parse.ts";
 import { StepList, type Term } from "./stepList.ts";
-import { canonicalText, caseParts, quotedName, type Syntax } from "./syntax.ts";
+import { canonicalText, caseParts, quotedName, type Syntax, shortList } from "./syntax.ts";
 
 interface Scope {
 	readonly steps: StepList;
@@ -36,16 +36,23 @@ const BINARY: ReadonlyMap<string, Binary> = new Map<string, Binary>([
 /**
  * Checks an expression, which may come from an untrusted peer.
  * @param columns the type of each column that it may read, by name in NFC
+ * @param listed shared by the expressions of one job
  * @throws AlthingError `expression.invalid`, with `facts.position`, or `expression.too_large`
  */
-export function checkExpression(written: string, columns: ReadonlyMap<string, ValueType>): Expression {
+export function checkExpression(
+	written: string,
+	columns: ReadonlyMap<string, ValueType>,
+	listed = new ListedValues(),
+): Expression {
 	const tree = parse(written);
 	const text = canonicalText(tree);
 	checkLength(text, "characters after formatting");
-	const list = new StepList();
+	const list = new StepList(listed);
 	const { type, term } = operandOf(tree, { steps: list, columns });
 	if (type.kind === "null")
 		throw invalid(tree.position, "the result is always null. Use a column or a value.");
+	// The schema repeats the list of a result.
+	if (type.kind === "category") listed.count(type.values.length);
 	const steps = list.finish(term);
 	const read = steps.flatMap((step) => (step.op === "column" ? [step.name] : []));
 	return { text, type: bareType(type), columns: read, steps };
@@ -88,7 +95,7 @@ function typedOf(node: Syntax, scope: Scope): Typed {
 		case "in":
 		case "between":
 		case "is": {
-			const holds = predicate(steps, node.kind, ...operands());
+			const holds = predicate(steps, node, ...operands());
 			return typed("yes-no", node.negated ? steps.not(holds) : holds);
 		}
 		case "case":
@@ -102,17 +109,22 @@ function typedOf(node: Syntax, scope: Scope): Typed {
 
 function column({ value: name, position }: Syntax<"column">, { steps, columns }: Scope): Typed {
 	const type = columns.get(name);
-	if (type === undefined) {
-		// Edit distance is quadratic, and a peer chooses the name.
-		const meant = name.length > 64 ? undefined : nearest(name, [...columns.keys()]);
-		const advice =
-			meant === undefined
-				? "Use a column of the schema, and put texts in 'single quotes'."
-				: `Did you mean ${quotedName(meant)}?`;
-		throw invalid(position, `there is no column ${quotedName(name)}. ${advice}`);
-	}
+	if (type === undefined)
+		throw invalid(
+			position,
+			`there is no column ${quotedName(name)}. ${columnAdvice(name, [...columns.keys()])}`,
+		);
 	const codes = steps.column(name);
 	return { type, term: type.kind === "date" ? validDate(steps, steps.apply("floor", codes)) : codes };
+}
+
+function columnAdvice(name: string, names: readonly string[]): string {
+	if (/^current_(?:date|timestamp)$/i.test(name))
+		return "A result cannot depend on the day of the run. Write a date, such as '2020-01-31'.";
+	// Edit distance is quadratic, and a peer chooses the name.
+	const meant = name.length > 64 ? undefined : nearest(name, names);
+	if (meant !== undefined) return `Did you mean ${quotedName(meant)}?`;
+	return `Use one of ${shortList(names, quotedName)}, and put texts in 'single quotes'.`;
 }
 
 function prefixed(steps: StepList, operator: string, operand: Operand): Typed {
@@ -123,13 +135,25 @@ function prefixed(steps: StepList, operator: string, operand: Operand): Typed {
 
 function predicate(
 	steps: StepList,
-	kind: "in" | "between" | "is",
+	node: Syntax<"in" | "between" | "is">,
 	subject: Operand,
 	...rest: Operand[]
 ): Term {
-	if (kind === "is") return steps.apply("isNull", subject.term);
-	if (kind === "in") return among(steps, subject, rest);
+	if (node.kind === "is") return tested(steps, node.test, subject, rest[0]);
+	if (node.kind === "in") return among(steps, subject, rest);
 	return steps.not(steps.apply("or", less(steps, subject, rest[0]!), greater(steps, subject, rest[1]!)));
+}
+
+/** The forms of `is`, which never give null. */
+function tested(steps: StepList, test: Syntax<"is">["test"], subject: Operand, other?: Operand): Term {
+	const isNull = ({ term }: Operand) => steps.apply("isNull", term);
+	if (test === "null") return isNull(subject);
+	if (test === "distinct from") {
+		const areNull = steps.apply("and", isNull(subject), isNull(other!));
+		return steps.not(steps.coalesce(equal(steps, subject, other!), areNull));
+	}
+	const holds = termAs(steps, subject, "yes-no");
+	return steps.coalesce(test === "true" ? holds : steps.not(holds), 0);
 }
 
 function chosen(steps: StepList, node: Syntax<"case">, operands: readonly Operand[]): Typed {

@@ -1,4 +1,5 @@
 /** A checked expression, as plain JSON. README.md defines each operator. */
+import type { YesNoColumn } from "../features/featureColumns.ts";
 
 /** The type of a category. A value is an index in `values`, or -1 if it is unlisted. */
 export interface CategoryType {
@@ -10,8 +11,11 @@ export interface CategoryType {
 	readonly ambiguous?: readonly string[];
 }
 
+/** The type of a condition. A column may have its own words for yes and no. */
+type YesNoType = Pick<YesNoColumn, "kind" | "yes" | "no">;
+
 /** The type of a column or a result. A feature column of a schema is one. */
-export type ValueType = { readonly kind: "number" | "date" | "yes-no" } | CategoryType;
+export type ValueType = { readonly kind: "number" | "date" } | YesNoType | CategoryType;
 
 export type Operator =
 	| "add"

@@ -52,23 +52,31 @@ function extreme(beats: (steps: StepList, next: Term, best: Term) => Term): Defi
 
 const ceil = unary("number", (steps, x) => steps.negated(steps.apply("floor", steps.negated(x))));
 
+const coalescing: Definition = { usage: "a, b, ...", counts: [1, MAX_LIST_ITEMS], build: coalesce };
+
 const FUNCTIONS: ReadonlyMap<string, Definition> = new Map<string, Definition>([
 	...(["abs", "floor", "sqrt", "exp", "ln", "log10", "log2"] as const).map(
 		(op) => [op, operator(op)] as const,
 	),
 	["power", operator("power", "x, exponent", 2)],
 	["pow", operator("power", "x, exponent", 2)],
+	["mod", operator("remainder", "a, b", 2)],
 	["ceil", ceil],
 	["ceiling", ceil],
+	["trunc", unary("number", truncated)],
 	["sign", unary("number", (steps, x) => steps.sign(x))],
 	["round", { usage: "x) or round(x, digits", counts: [1, 2], build: round }],
 	["log", { usage: "x) or log(base, x", counts: [1, 2], build: log }],
 	["least", extreme((steps, next, best) => steps.apply("less", next, best))],
 	["greatest", extreme((steps, next, best) => steps.apply("less", best, next))],
-	["coalesce", { usage: "a, b, ...", counts: [1, MAX_LIST_ITEMS], build: coalesce }],
+	["coalesce", coalescing],
+	["ifnull", { ...coalescing, usage: "a, b", counts: [2, 2] }],
+	["if", { usage: "condition, a, b", counts: [3, 3], build: either }],
 	["nullif", { usage: "a, b", counts: [2, 2], build: nullif }],
 	...DATE_PARTS.map((part) => [part, unary("date", (steps, date) => datePart(steps, part, date))] as const),
+	["date_part", { usage: "'year', date", counts: [2, 2], build: namedPart }],
 	["date_diff", difference(boundariesBetween)],
+	["datediff", difference(boundariesBetween)],
 	["date_sub", difference(completedBetween)],
 	["completed_years", { usage: "start, end", counts: [2, 2], build: completedYears }],
 	["bin", { usage: "x, 18, 40, 65", counts: [2, MAX_LIST_ITEMS], build: bin }],
@@ -79,7 +87,7 @@ const COUNTERPARTS = new Map([
 	["age", "completed_years"],
 	["min", "least"],
 	["max", "greatest"],
-	["ifnull", "coalesce"],
+	["nvl", "coalesce"],
 	["cut", "bin"],
 ]);
 
@@ -109,6 +117,10 @@ function partOf({ node }: Operand): DatePart {
 	return part;
 }
 
+function namedPart(steps: StepList, part: Operand, date: Operand): Typed {
+	return typed("number", datePart(steps, partOf(part), termAs(steps, date, "date")));
+}
+
 function completedYears(steps: StepList, start: Operand, end: Operand): Typed {
 	return typed(
 		"number",
@@ -132,6 +144,10 @@ function round(steps: StepList, x: Operand, places?: Operand): Typed {
 	return typed("number", steps.coalesce(rounded, value));
 }
 
+function truncated(steps: StepList, x: Term): Term {
+	return steps.apply("multiply", steps.sign(x), steps.apply("floor", steps.apply("abs", x)));
+}
+
 function log(steps: StepList, first: Operand, second?: Operand): Typed {
 	const log10 = (x: Operand): Term => steps.apply("log10", termAs(steps, x, "number"));
 	return typed(
@@ -143,6 +159,11 @@ function log(steps: StepList, first: Operand, second?: Operand): Typed {
 function coalesce(steps: StepList, ...args: Operand[]): Typed {
 	const { type, terms } = unified(steps, args);
 	return { type, term: terms.reduceRight((fallback, value) => steps.coalesce(value, fallback)) };
+}
+
+function either(steps: StepList, condition: Operand, a: Operand, b: Operand): Typed {
+	const { type, terms } = unified(steps, [a, b]);
+	return { type, term: steps.apply("if", termAs(steps, condition, "yes-no"), ...terms) };
 }
 
 function nullif(steps: StepList, a: Operand, b: Operand): Typed {

@@ -11,7 +11,7 @@ export const MAX_DEPTH = 100;
 export const MAX_LIST_ITEMS = 250;
 /** Steps, which are the work per row. */
 export const MAX_STEPS = 2500;
-/** Values of category lists, counted at each use. A peer chooses the lists too. */
+/** Values of category lists, counted at each use in all expressions of a job. A peer chooses the lists too. */
 export const MAX_LISTED_VALUES = 200_000;
 
 /** @param position counts code points from 1 */
@@ -27,6 +27,22 @@ export function tooLarge(limit: number, what: string, position?: number): Althin
 		`The expression passes the limit of ${limit} ${what}${where}. Simplify it, or split it into derived columns.`,
 		position === undefined ? { limit } : { limit, position },
 	);
+}
+
+/** Counts passes over category lists, which take most of the time of a check. */
+export class ListedValues {
+	private counted = 0;
+
+	/** @throws AlthingError `expression.too_large` */
+	count(values: number): void {
+		this.counted += values;
+		if (this.counted <= MAX_LISTED_VALUES) return;
+		throw new AlthingError(
+			"expression.too_large",
+			`The expressions pass the limit of ${MAX_LISTED_VALUES} listed category values, counted at each use. Use long lists less often, for example with \`in\` in place of \`or\`.`,
+			{ limit: MAX_LISTED_VALUES },
+		);
+	}
 }
 
 /** @throws AlthingError `expression.too_large` */

@@ -29,7 +29,9 @@ const KIND_NAMES: Readonly<Record<Kind, string>> = {
 	null: "null",
 };
 
-const CONVERSION_ADVICE: Readonly<Partial<Record<`${Kind} as ${Kind}`, string>>> = {
+const CONVERSION_ADVICE: Readonly<Partial<Record<`${Kind | "text"} as ${Kind}`, string>>> = {
+	"text as number": 'Write numbers without quotes, and column names without quotes or in "double quotes".',
+	"text as yes-no": "Write true or false, without quotes.",
 	"yes-no as number": "Write cast(x as integer), or compare it with true or false.",
 	"number as yes-no": "Write a condition such as x > 0, or true or false.",
 	"category as yes-no": "Write a condition such as x = 'value', or true or false.",
@@ -81,10 +83,7 @@ export function categoryAsNumber(steps: StepList, term: Term, { values }: Catego
 
 function mismatch({ type, node }: Operand, kind: Kind): AlthingError {
 	const isText = node.kind === "text";
-	const advice =
-		isText && kind === "number"
-			? 'Write numbers without quotes, and column names without quotes or in "double quotes".'
-			: (CONVERSION_ADVICE[`${type.kind} as ${kind}`] ?? "Use values of one type.");
+	const advice = CONVERSION_ADVICE[`${isText ? "text" : type.kind} as ${kind}`] ?? "Use values of one type.";
 	const found = isText ? "a text" : KIND_NAMES[type.kind];
 	return invalid(node.position, `${excerpt(node)} is ${found}, but ${KIND_NAMES[kind]} is needed. ${advice}`);
 }

@@ -1,4 +1,5 @@
 /** The type rules of comparisons, arithmetic, branches and casts. */
+import { valueReader } from "../features/cellCodes.ts";
 import { movedDate } from "./calendar.ts";
 import {
 	type Category,
@@ -27,11 +28,25 @@ import type { Syntax } from "./syntax.ts";
 export function equal(steps: StepList, a: Operand, b: Operand): Term {
 	if (isListed(a) && literalText(b) !== undefined) return isAmong(steps, a, [b]);
 	if (isListed(b) && literalText(a) !== undefined) return isAmong(steps, b, [a]);
+	const word = wordCode(a, b) ?? wordCode(b, a);
+	if (word !== undefined) return steps.apply("equal", (a.type.kind === "yes-no" ? a : b).term, word);
 	if (isCategory(a) && isCategory(b)) return sameCategory(steps, a, b);
 	const kind = commonKind([a, b]);
 	// The other operand of a category can only be null here.
 	if (kind === "category") return steps.apply("equal", a.term, b.term);
 	return steps.apply("equal", termAs(steps, a, kind), termAs(steps, b, kind));
+}
+
+/** Reads a literal as a cell of a yes-no column, as in `smoker = 'yes'`. Only a column knows what its words mean. */
+function wordCode({ type, node }: Operand, literal: Operand): number | undefined {
+	const text = literalText(literal);
+	if (type.kind !== "yes-no" || node.kind !== "column" || text === undefined) return undefined;
+	const code = valueReader({ ...type, name: node.value }, {})(text);
+	if (code !== undefined) return code;
+	throw invalid(
+		literal.node.position,
+		`${excerpt(literal.node)} is not a word for yes or no in ${excerpt(node)}. Write true or false.`,
+	);
 }
 
 /** Whether an operand has a list that literals must be in. A text literal has none. */

@@ -71,8 +71,14 @@ class Parser {
 		if (operator !== "is")
 			return this.node({ kind: "binary", operator }, position, [left, this.operand(level + 1)]);
 		const negated = this.accept("not");
-		this.expect("null");
-		return this.node({ kind: "is", negated }, position, [left]);
+		for (const test of ["null", "true", "false"] as const)
+			if (this.accept(test)) return this.node({ kind: "is", negated, test }, position, [left]);
+		if (!this.acceptWord("distinct")) throw this.expected("`null`, `true`, `false` or `distinct from`");
+		if (!this.acceptWord("from")) throw this.expected("`from`");
+		return this.node({ kind: "is", negated, test: "distinct from" }, position, [
+			left,
+			this.operand(level + 1),
+		]);
 	}
 
 	private membership(left: Syntax): Syntax {
@@ -92,11 +98,29 @@ class Parser {
 		this.at++;
 		if (kind === "number") return this.node({ kind, value: Number(value) }, position);
 		if (kind === "text") return this.node({ kind, value }, position);
-		if (kind === "word" && this.nextSyntax === "(")
-			return this.node({ kind: "call", name: value.toLowerCase() }, position, this.list());
-		if (kind === "word" && value.toLowerCase() === "date" && this.next.kind === "text")
+		const word = kind === "word" ? value.toLowerCase() : undefined;
+		if (word === "extract" && this.accept("(")) return this.extraction(position);
+		if (word !== undefined && this.nextSyntax === "(")
+			return this.node({ kind: "call", name: word }, position, this.list());
+		if (word === "date" && this.next.kind === "text")
 			return this.node({ kind: "date", value: this.tokens[this.at++]!.value }, position);
+		if (word === "interval" && (this.next.kind === "number" || this.next.kind === "text"))
+			throw invalid(
+				position,
+				"there are no intervals. Add days, as in d + 30, or count months with date_sub.",
+			);
 		return this.node({ kind: "column", value }, position);
+	}
+
+	/** `extract(year from d)` is `date_part('year', d)`. */
+	private extraction(position: number): Syntax {
+		const unit = this.next;
+		if (unit.kind !== "word" && unit.kind !== "text") throw this.expected("`day`, `month` or `year`");
+		this.at++;
+		if (!this.acceptWord("from")) throw this.expected("`from`");
+		const args = [this.node({ kind: "text", value: unit.value }, unit.position), this.operand()];
+		this.expect(")");
+		return this.node({ kind: "call", name: "date_part" }, position, args);
 	}
 
 	private construct(): Syntax {
@@ -190,6 +214,13 @@ class Parser {
 		return true;
 	}
 
+	/** Accepts a word that is not reserved, so that a column can have this name. */
+	private acceptWord(word: string): boolean {
+		if (this.next.kind !== "word" || this.next.value.toLowerCase() !== word) return false;
+		this.at++;
+		return true;
+	}
+
 	private expect(syntax: string): void {
 		if (!this.accept(syntax)) throw this.expected(`\`${syntax}\``);
 	}
@@ -197,6 +228,8 @@ class Parser {
 	private expected(what: string): AlthingError {
 		const { kind, value, position } = this.next;
 		if (kind === "end") return invalid(position, `the expression ends too early. Add ${what}.`);
+		if (kind === "word" && /^i?like$/i.test(value))
+			return invalid(position, "texts cannot be matched with patterns. List the values with `in`.");
 		const found = kind === "text" ? quotedText(value) : kind === "name" ? quotedName(value) : value;
 		const advice = kind === "keyword" ? ' If that is a column, put its name in "double quotes".' : "";
 		return invalid(position, `write ${what} in place of \`${found}\`.${advice}`);

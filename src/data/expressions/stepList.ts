@@ -1,6 +1,6 @@
 /** Builds the steps of an expression, and spells SQL's numeric and logical functions in the few operators. */
 import type { Operator, Step } from "./expression.ts";
-import { MAX_LISTED_VALUES, MAX_STEPS, tooLarge } from "./limits.ts";
+import { type ListedValues, MAX_STEPS, tooLarge } from "./limits.ts";
 
 /** A step in a {@link StepList}, or a constant. */
 export type Term = { readonly at: number } | number | null;
@@ -9,13 +9,15 @@ export type Term = { readonly at: number } | number | null;
 export class StepList {
 	private readonly steps: Step[] = [];
 	private readonly positions = new Map<string, number>();
-	private listedValues = 0;
+	private readonly listed: ListedValues;
+
+	constructor(listed: ListedValues) {
+		this.listed = listed;
+	}
 
 	/** Counts a pass over a category's list toward the limit. */
 	countListed(values: number): void {
-		this.listedValues += values;
-		if (this.listedValues > MAX_LISTED_VALUES)
-			throw tooLarge(MAX_LISTED_VALUES, "listed category values, counted at each use");
+		this.listed.count(values);
 	}
 
 	column(name: string): Term {

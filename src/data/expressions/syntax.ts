@@ -8,7 +8,12 @@ export type Form =
 	| { readonly kind: "true" | "false" | "null" }
 	| { readonly kind: "prefix"; readonly operator: string }
 	| { readonly kind: "binary"; readonly operator: string }
-	| { readonly kind: "in" | "between" | "is"; readonly negated: boolean }
+	| { readonly kind: "in" | "between"; readonly negated: boolean }
+	| {
+			readonly kind: "is";
+			readonly negated: boolean;
+			readonly test: "null" | "true" | "false" | "distinct from";
+	  }
 	| { readonly kind: "case"; readonly hasSubject: boolean; readonly hasElse: boolean }
 	| { readonly kind: "call"; readonly name: string }
 	| { readonly kind: "cast"; readonly to: "integer" | "double" | "date" };
@@ -47,6 +52,8 @@ export const BINARY_LEVELS: ReadonlyMap<string, number> = new Map([
 	...["*", "/", "%"].map((symbol) => [symbol, LEVEL.product] as const),
 ]);
 
+const ITEMS_SHOWN = 8;
+
 /** Splits the operands of a `case` into its subject, its pairs of `when` and `then`, and its `else`. */
 export function caseParts<Part>(
 	{ hasSubject, hasElse }: Syntax<"case">,
@@ -67,6 +74,12 @@ export function quotedText(text: string): string {
 
 export function quotedName(name: string): string {
 	return isPlainName(name) ? name : `"${name.replaceAll('"', '""')}"`;
+}
+
+/** Lists the first few items for a message. */
+export function shortList(items: readonly string[], quoted: (item: string) => string): string {
+	const shown = items.slice(0, ITEMS_SHOWN).map(quoted).join(", ");
+	return items.length > ITEMS_SHOWN ? `${shown} and ${items.length - ITEMS_SHOWN} more` : shown;
 }
 
 /**
@@ -99,7 +112,7 @@ export function canonicalText(node: Syntax): string {
 		case "between":
 			return `${value(0)} ${not}between ${value(1)} and ${value(2)}`;
 		case "is":
-			return `${value(0)} is ${not}null`;
+			return `${value(0)} is ${not}${node.test}${args.length > 1 ? ` ${value(1)}` : ""}`;
 		case "case":
 			return caseText(node);
 		case "call":

@@ -73,7 +73,7 @@ export const derivationKeys = z.strictObject({
 		.min(1)
 		.optional()
 		.describe(
-			"The columns to use, in order. By default, a model uses the schema's features and the derived columns, except the label and the columns that it is computed from. Statistics can use every column.",
+			"The columns to use, in order. By default, a model uses the schema's features and the derived columns, except the label, the columns that it is computed from, and columns computed from any of these. Statistics can use every column.",
 		),
 });
 export type DerivationKeys = z.infer<typeof derivationKeys>;

@@ -6,11 +6,13 @@ import { invalidDerivation } from "../../data/derivation/compile.ts";
 import {
 	type ColumnUse,
 	effectiveSchema,
+	MAX_POSITIONAL_COLUMNS,
 	registeredSchemaOf,
 } from "../../data/derivation/effectiveSchema.ts";
 import { type DerivationKeys, derivationKeys } from "../../data/features/derivationKeys.ts";
+import { columnsOf, type Features } from "../../data/features/featureColumns.ts";
 import { sharedSchema } from "../../data/formats/statedFormats.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape, isEffective } from "../../data/schema.ts";
 import { isSameValue, schemaDifferences } from "../../data/schemaDifferences.ts";
 import type { OwnRecords, Unfit } from "../ownRecords.ts";
 import type { Specification } from "../specification.ts";
@@ -60,7 +62,15 @@ export function described<Spec extends { readonly data: Specification["data"] & 
 
 /** Whether two schemas have the same features and label, so that a model for one also fits the other. */
 export function isSameShape(one: DatasetSchema, other: DatasetSchema): boolean {
-	return isSameValue([one.features, one.label], [other.features, other.label]);
+	const isDerived = isEffective(one) || isEffective(other);
+	const shapeOf = ({ features, label }: DatasetSchema) => [isDerived ? listed(features) : features, label];
+	return isSameValue(shapeOf(one), shapeOf(other));
+}
+
+/** Returns positional features as an effective schema lists them. */
+function listed(features: Features): object {
+	const isListed = "count" in features && features.count <= MAX_POSITIONAL_COLUMNS;
+	return isListed ? { scale: features.scale, columns: columnsOf(features) } : features;
 }
 
 const MAX_NAMED_DIFFERENCES = 8;

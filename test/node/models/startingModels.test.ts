@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { StartingModels } from "../../../node/models/startingModels.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
+import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
 import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";
 import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
 import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
@@ -15,6 +16,7 @@ import {
 	parseModel,
 } from "../../../src/learning/model.ts";
 import { startingModelOf } from "../../../src/techniques/training/job/startingModel.ts";
+import { ADMISSIONS, COHORT } from "../../src/data/derivation/admissions.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 
 const model = multilayerPerceptron(64, [12], 10, "tanh");
@@ -76,6 +78,19 @@ test("a model that was trained here is kept as it was, whatever becomes of its j
 	current = undefined;
 	expect(await elsewhere.find(start)).toEqual(trained.parameters);
 	await fresh.close();
+});
+
+test("a job that reads other columns than its starting model gets a warning", async () => {
+	const schemaOf = (keys: object) => effectiveSchema(ADMISSIONS, { ...COHORT, ...keys }, "model");
+	const trainedWith = async () => schemaOf({});
+	const own = new StartingModels({ store, trained: async () => trained, trainedWith, largestBytes: 2 ** 20 });
+	const start = startingModelOf(
+		digitsJob({ model: { kind: "softmax_regression", start: "ab".repeat(32) } }),
+	)!;
+	expect(await own.columnsWarning(start, schemaOf({ where: "age > 80" }))).toBeUndefined();
+	const derive = COHORT.derive!.with(1, { name: "ill", expression: "severity = 0" });
+	for (const keys of [{ derive }, { features: ["bmi", "sex", "age"] }])
+		expect(await own.columnsWarning(start, schemaOf(keys))).toContain("other features");
 });
 
 test("what an attached trainer came with is kept once a job starts from it, and not before", async () => {

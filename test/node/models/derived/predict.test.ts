@@ -9,7 +9,8 @@ import { printInputs, printPredictions } from "../../../../node/cli/models/predi
 import { withRows } from "../../../../node/cli/models/rowsFile.ts";
 import { codesOf, outsideCohort } from "../../../../node/models/rows.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
+import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
 import { BMI_JOB, derived, TABLE, WIDE_JOB } from "./admissions.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "althing-derived-"));
@@ -62,6 +63,27 @@ test("a file needs only the columns that the features read", { tags: "slow" }, a
 	await expect(read("age,sex,bmi\n60,F,25\n", BMI_JOB)).rejects.toThrow(
 		/"weight_kg", "height_m" are missing/,
 	);
+});
+
+test("a file for a positional schema is read by position", { tags: "slow" }, async () => {
+	const from = registeredSchemaShape.parse({
+		name: "pixels",
+		label: { kind: "class", column: "y", classes: [0, 1] },
+		features: { count: 3, bounds: [0, 9], scale: "unit" },
+	});
+	const schema = effectiveSchema(
+		from,
+		{ where: '"column 2" > 2', features: ["column 3", "column 1"] },
+		"model",
+	);
+	const expected = { codes: [3, 1, 6, 4], outsideCohort: 1 };
+	const text = "a,y,b,c\n1,0,2,3\n4,1,5,6\n";
+	expect(await read(text, schema)).toEqual(expected);
+	expect(await read("1,2,3\n4,5,6\n", schema)).toEqual(expected);
+	const source = await (await tableOpener(fileWith(text), folder, schema, {}))();
+	const [chunk] = await Array.fromAsync(source.chunks());
+	await source.close();
+	expect(chunk!.columns.map((column) => [...column])).toEqual([[6], [4]]);
 });
 
 test("rows outside the cohort are counted only if every row can be tested", () => {

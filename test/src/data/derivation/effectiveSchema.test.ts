@@ -1,10 +1,14 @@
 /** The effective schema that a job's keys give, and the keys that are refused. */
 import { expect, it } from "vitest";
+import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { MAX_SPEC_BYTES } from "../../../../protocols/agreement/messages.ts";
+import { catalog } from "../../../../src/data/catalog.ts";
 import { derivationFacts, sourceColumnsOf } from "../../../../src/data/derivation/derivationText.ts";
 import {
 	type ColumnUse,
 	derivationKeysOf,
 	effectiveSchema,
+	MAX_POSITIONAL_COLUMNS,
 } from "../../../../src/data/derivation/effectiveSchema.ts";
 import { evaluationKeys, followsDerivation } from "../../../../src/data/derivation/narrowing.ts";
 import {
@@ -14,6 +18,7 @@ import {
 } from "../../../../src/data/features/derivationKeys.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
+import { isSameShape } from "../../../../src/jobs/keys/describedRecords.ts";
 import { ADMISSIONS, COHORT } from "./admissions.ts";
 
 const derived = (keys: object, use: ColumnUse = "model", from = ADMISSIONS) =>
@@ -46,6 +51,45 @@ it("hides the label's sources from a model by default, but not from statistics",
 		"severity",
 		"bmi",
 	]);
+});
+
+it("also hides what is computed from the label or its sources", () => {
+	const derive = {
+		ill: { expression: "severity > 0" },
+		old: { expression: "age > 65" },
+		both: { expression: "ill and old" },
+		critical: { expression: "severity > 1" },
+	};
+	for (const label of ["ill", undefined])
+		expect(names(derived({ derive, label }))).toEqual([...names(ADMISSIONS), "old"]);
+});
+
+it("names positional columns by their place, and keeps the shape of their models", () => {
+	const from = catalog.get("mnist10k")!.description;
+	const schema = derived({ where: 'digit in (0, 1) and "column 400" > 0' }, "model", from);
+	expect(isSameShape(from, schema)).toBe(true);
+	expect(isSameShape(from, derived({ features: names(from).reverse() }, "model", from))).toBe(false);
+	const signed = encodeCanonical({ ...derivationKeysOf(schema), description: schema } as never);
+	expect(signed.length).toBeLessThan(0.9 * MAX_SPEC_BYTES);
+	const label = { kind: "number", column: "column 2", bounds: [0, 1] as [number, number] } as const;
+	expect(() => derived({ where: "true" }, "model", { ...from, label })).toThrow(/another name for the label/);
+});
+
+it("keeps the missing-value codes of a label that becomes a feature", () => {
+	const label = { kind: "number", column: "stay", bounds: [0, 99], missingValues: ["99"] };
+	const from = registeredSchemaShape.parse({ ...ADMISSIONS, label });
+	const { features } = derived({ label: "age", features: ["stay"] }, "model", from);
+	expect(columnsOf(features)[0]).toMatchObject({ missingValues: ["99"] });
+});
+
+it("limits the listed values of all expressions together", () => {
+	const columns = { c: { kind: "category", values: Array.from({ length: 4000 }, (_, i) => `v${i}`) } };
+	const from = registeredSchemaShape.parse({ name: "codes", features: { scale: "none", columns } });
+	const flags = (count: number) => ({
+		derive: Array.from({ length: count }, (_, i) => ({ name: `d${i}`, expression: `c = 'v${i}'` })),
+	});
+	expect(names(derived(flags(50), "model", from))).toHaveLength(51);
+	expect(() => derived(flags(51), "model", from)).toThrow(/d50: .*listed category values/);
 });
 
 it("takes any column as the label, and the registered label as a feature", () => {
@@ -87,7 +131,7 @@ it.each<[object, RegExp]>([
 });
 
 it.each([
-	[{ count: 2, bounds: [0, 1], scale: "unit" }, /matches columns by position/],
+	[{ count: MAX_POSITIONAL_COLUMNS + 1, bounds: [0, 1], scale: "unit" }, /matches columns by position/],
 	[{ heldBy: "trainer" }, /a trainer holds/],
 ])("refuses the keys for the features %j", (features, message) => {
 	const from = registeredSchemaShape.parse({ name: "other", features });

@@ -128,6 +128,14 @@ test.each([
 	["round(x, y)", 10, "whole number"],
 	["round(x, 16)", 10, "from -15 to 15"],
 	["null", 1, "always null"],
+	["ward not like 'i%'", 10, "List the values with `in`"],
+	["d + interval 30 day", 5, "d + 30"],
+	["d < current_date", 5, "Write a date"],
+	["extract(dow from d)", 9, "'day', 'month' or 'year'"],
+	["x is true", 1, "yes/no value is needed"],
+	["p = 2", 5, "not a word for yes or no"],
+	["(x > 0) = 'yes'", 11, "true or false, without quotes"],
+	["unheard_of", 1, "Use one of x, y, d"],
 	["p + 1", 1, "cast(x as integer)"],
 	["x and p", 1, "yes/no value is needed"],
 	["x = '1'", 5, "without quotes"],
@@ -156,6 +164,12 @@ test.each([
 		facts: { position },
 		message: expect.stringContaining(advice),
 	});
+});
+
+test("a value that is compared with a yes-no column has the column's meaning", () => {
+	const coded = new Map<string, ValueType>([["p", { kind: "yes-no", yes: ["2"], no: ["1"] }]]);
+	expect(codesOf("p = 1", { p: [0, 1, null] }, coded)).toEqual([1, 0, null]);
+	expect(refusal("coalesce(p, false) = 1", coded)?.code).toBe("expression.invalid");
 });
 
 describe("categories", () => {

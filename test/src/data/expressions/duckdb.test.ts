@@ -72,3 +72,20 @@ test("DuckDB reads a text and its canonical form with the same precedence", { ta
 		{ numRuns: sampleSize(250) },
 	);
 });
+
+test("other spellings and their canonical forms mean what they do in DuckDB", { tags: "slow" }, async () => {
+	const small = fc.integer({ min: -40, max: 40 }).map((quarters) => quarters / 4);
+	const table = randomTable({ x: small, y: small });
+	const duck = await opened(table);
+	for (const text of [
+		...["p is true", "p is not true", "not x > 0 is false", "p and q is not false"],
+		...["x is distinct from y + 1", "p is not distinct from x > y", "ward is distinct from 'icu'"],
+		...["d is distinct from null", "p = 'yes'", "'F' <> p", "p in (0)", "p = 1"],
+		...["extract(YEAR from d)", "date_part('month', d)", "datediff('month', d, e)", "trunc(x)", "mod(x, 3)"],
+		...["ifnull(x, y)", "if(p, x, y)", "if(p, 'high', 'low')"],
+	]) {
+		const { text: canonical, type } = checkExpression(text, COLUMNS);
+		for (const sql of [text, canonical])
+			expect(cellsOf(sql, table), sql).toEqual(await duck.cells(sql, type.kind));
+	}
+});
