@@ -17,8 +17,8 @@ const SAMPLED = new RegExp(
 		"homomorphic/sum",
 		"evaluation",
 		"althing train/measured schema",
-		"person/(network, single site|trees, (single site|streamed and sampled)|evaluation|two sites, query)",
-		"person/(mpc, histogram|homomorphic, sum|psi, count|(split network|vertical trees), other party)",
+		"person/(network, single site|trees, (single site|sampled)|evaluation|query, contingencyTable)",
+		"person/(two sites, mpc|homomorphic, sum|psi, count|(split network|vertical trees), other party)",
 	].join("|")})$`,
 );
 

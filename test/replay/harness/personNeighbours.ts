@@ -58,11 +58,11 @@ export function addedAtTwoNodes(first: PersonSite, second: PersonSite): Pair[] {
 }
 
 /**
- * Neighbours of a keyed table, whose first person is at every node.
+ * Neighbours of a keyed table. Its last row is of the person with the most rows, who is at every node.
  * @param isJoined the job discloses the intersection, so that person's rows are replaced instead of added
  */
 export function keyedPerson({ dataset: all, withPerson }: PersonSite, isJoined: boolean): Pair[] {
-	const id = all.rows[0]![0]!;
+	const id = all.rows.at(-1)![0]!;
 	const others = { ...all, rows: all.rows.filter(([key]) => key !== id) };
 	const common = (["equal", "varied"] as const).map(
 		(rows): Pair => ({
