@@ -10,7 +10,7 @@ const EXTREME = { only: /extreme/, mustMove: true };
 const where = "abs(age) > 1000";
 const derive = [
 	{ name: "huge", expression: "age * age", bounds: [0, 10_000] },
-	{ name: "unknown", expression: "age / (months - months)", bounds: [0, 1] },
+	{ name: "unknown", expression: "age / (age - age)", bounds: [0, 1] },
 	{ name: "long", expression: "months > 30" },
 ];
 const job = (technique: string, keys: JobFile) =>

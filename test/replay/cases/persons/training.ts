@@ -96,11 +96,16 @@ const atTwoSites = [
 	evaluation("two sites, evaluation", twice, TWO_SITES),
 ];
 
+/** A model's default features omit the derived ones here, which share a source with the label. */
+const WIDE_COHORT = merged(WHOLE_COHORT, {
+	data: { features: ["months", "ward", "admitted", "insurer", "huge", "half"] },
+});
+
 const cohorts = [
-	personCase("whole cohort, network", merged(NETWORK, WHOLE_COHORT)),
-	personCase("whole cohort, streamed network", merged(NETWORK, WHOLE_COHORT), {}, streamed),
-	personCase("whole cohort, trees", merged(SAMPLED_TREES, WHOLE_COHORT)),
-	personCase("whole cohort, streamed trees", merged(TREES, WHOLE_COHORT), {}, streamed),
+	personCase("whole cohort, network", merged(NETWORK, WIDE_COHORT)),
+	personCase("whole cohort, streamed network", merged(NETWORK, WIDE_COHORT), {}, streamed),
+	personCase("whole cohort, trees", merged(SAMPLED_TREES, WIDE_COHORT)),
+	personCase("whole cohort, streamed trees", merged(TREES, WIDE_COHORT), {}, streamed),
 	personCase("division by zero, network", merged(NETWORK, DIVIDING)),
 	personCase("division by zero, trees", merged(TREES, DIVIDING)),
 ];
