@@ -16,7 +16,7 @@ const limit = z.int().min(1).max(MAX_ROWS_PER_PERSON).optional();
 export const contributionKeys = {
 	...unitKeys,
 	rowsPerPerson: limit.describe(
-		"With `unit: person`, the maximum number of a person's matching rows that are used, drawn at random. A sum uses all rows, and clamps a person's total to this many times the bounds. The default is `cellsPerPerson` times `rowsPerCell`, or 1.",
+		"With `unit: person`, the maximum number of a person's matching rows that are used, drawn at random. A sum uses all rows, and clamps the absolute value of a person's total to this many times the largest absolute bound. The default is `cellsPerPerson` times `rowsPerCell`, or 1.",
 	),
 	cellsPerPerson: limit.describe(
 		"With `unit: person`, the maximum number of cells that a person counts in, drawn at random. The default is `rowsPerPerson`, or 1.",

@@ -20,7 +20,9 @@ const schema = z.strictObject({
 		.default(1)
 		.describe("number of groups to reveal, largest first. Secret sharing can rank at most 100 groups"),
 	...groupKeys,
-	minimumRecords: groupKeys.minimumRecords.describe("a group with fewer records in total is never revealed"),
+	minimumRecords: groupKeys.minimumRecords.describe(
+		"a group with fewer records in total, or fewer persons if the schema names a person, is never revealed",
+	),
 });
 type Choice = z.infer<typeof schema>;
 

@@ -1,10 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { disclosureOf, techniqueOf, traitsOf } from "../../../../../src/catalog/techniques.ts";
+import { MAX_SITES_PER_PERSON } from "../../../../../src/jobs/keys/privacyUnit.ts";
 import { warningsIn } from "../../../../../src/jobs/results/answerWarnings.ts";
 import { ownPart } from "../../../../../src/techniques/homomorphic/sums/ownPart.ts";
 import { SUMMED_PROGRAMS } from "../../../../../src/techniques/homomorphic/sums/specification.ts";
 import { ALL_PROGRAMS } from "../../../../../src/techniques/mpc/allPrograms.ts";
 import type { ResolvedMpcJob } from "../../../../../src/techniques/mpc/specification.ts";
+import { mpcWorkerTasks } from "../../../../../src/techniques/mpc/workerTasks.ts";
 import { PRIVATE, programJob } from "../programJobs.ts";
 import {
 	circuitOf,
@@ -79,6 +81,16 @@ it("scales the noise with the bounds, and charges the same", () => {
 	const [person] = planOf(job("histogram", { cellsPerPerson: 4, rowsPerCell: 3, sitesPerPerson: 5 })).stages;
 	expect(person!.noise[0]!.sigmaLocal / record!.noise[0]!.sigmaLocal).toBeCloseTo(2 * 3 * 5, 3);
 	expect(person!.event).toEqual(record!.event);
+});
+
+it("refuses noise that doubles cannot hold, and draws the largest that it plans", async () => {
+	const widest = { epsilon: 0.01, rowsPerPerson: 1024, sitesPerPerson: MAX_SITES_PER_PERSON };
+	const columns = Array.from({ length: 64 }, (_, i) => ({ column: `c${i}`, bounds: [0, 1] }));
+	expect(() => planOf(job("correlation", widest, { columns }))).toThrow(/noise is too large/);
+	const plan = planOf(job("sum", widest));
+	expect(plan.stages[0]!.noise[0]!.sigmaLocal).toBeGreaterThan(2 ** 40);
+	const { result } = await mpcWorkerTasks.drawNoise({ plan } as never, { stage: 0 });
+	expect(Object.values(result).map((noise) => noise.every(Number.isSafeInteger))).toEqual([true]);
 });
 
 it.each(NOISED)("%s equals the result per record if no bound takes effect", async (name) => {
