@@ -38,6 +38,7 @@ export interface TableFile {
 
 interface Node {
 	readonly jobs: Jobs;
+	readonly open: () => Promise<Jobs>;
 	readonly store: Store;
 	readonly budgets: Budgets;
 	readonly network: Network;
@@ -169,8 +170,21 @@ export class ComputingNodes {
 		});
 		const inForce = { ...options.policy, ...policy };
 		const datasets = file ? await this.#registry(store, budgets, file) : options.datasets;
-		const jobs = await Jobs.open({ ...options, datasets, policy: inForce });
-		this.nodes.push({ jobs, store, budgets, network: options.network, policy: inForce });
+		const open = async () => {
+			const records = new Map<string, Uint8Array[]>();
+			for await (const { kind, body } of store.journal.replay())
+				records.set(kind, [...(records.get(kind) ?? []), body]);
+			return Jobs.open({ ...options, datasets, records, policy: inForce });
+		};
+		this.nodes.push({ jobs: await open(), open, store, budgets, network: options.network, policy: inForce });
+	}
+
+	/** Stops a node's jobs, and recovers them from its store and ledger. */
+	async restart(place: number, whileStopped: () => void): Promise<void> {
+		const node = this.nodes[place]!;
+		await node.jobs.stop();
+		whileStopped();
+		this.nodes[place] = { ...node, jobs: await node.open() };
 	}
 
 	/** At the first node. */
