@@ -118,12 +118,12 @@ function uncomparedWarning(dataset: RegisteredDataset): string[] {
 	];
 }
 
-function budgetWarning({ name, account, overlaps, budgetChosen, persons }: RegisteredDataset): string[] {
+function budgetWarning({ name, account, overlaps, budgetChosen, description }: RegisteredDataset): string[] {
 	if (budgetChosen)
 		return [
 			`The operator assigned it to budget ${account ?? name}. That budget does not count what other budgets spend on the same records.`,
 		];
-	const shared = persons === undefined ? "records" : "persons";
+	const shared = description.person === undefined ? "records" : "persons";
 	if (overlaps !== undefined)
 		return [
 			`Its ${shared} overlap those of dataset ${overlaps}, and it shares its budget (${account}): a charge to either counts against both. If they are different ${shared}, remove it and add it again with \`--budget-of ${name} --reason TEXT\`.`,

@@ -15,6 +15,7 @@ import {
 	heldUnitOf,
 } from "../trainers/heldRecords.ts";
 import type { SketchedRecords } from "./accounts/sketchStore.ts";
+import { personSketchOfDigests } from "./overlap/personSketch.ts";
 import { type Sketch, sketchOfDigests } from "./overlap/sketch.ts";
 import type { RegisteredDataset } from "./registered.ts";
 import type { StreamSettings } from "./sources/location.ts";
@@ -140,7 +141,8 @@ export async function readHeld(
 	const twin = registered().find(({ name, content }) => name !== unread.name && content === first.content);
 	const { digests = new Uint32Array(), ...surveyed } = twin === undefined ? first : await splitLike(twin);
 	const dataset = revised({ ...unread, ...surveyed, columns: [] }, twin ?? before);
-	return { dataset, sketch: sketchOfDigests(sketchKey, digests), twin };
+	const persons = unit === "person" && { persons: personSketchOfDigests(sketchKey, digests) };
+	return { dataset, sketch: { ...sketchOfDigests(sketchKey, digests), ...persons }, twin };
 }
 
 /**

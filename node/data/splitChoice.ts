@@ -8,7 +8,7 @@ import { isLegacySplit, type SplitKind } from "../../src/data/split/split.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import type { SketchedRecords } from "./accounts/sketchStore.ts";
 import { publicSizes } from "./publicSize.ts";
-import { type RegisteredDataset, scaledSplit, splitKind, splitOf } from "./registered.ts";
+import { type RegisteredDataset, scaledSplit, splitKind, splitOf, trainerOf } from "./registered.ts";
 
 type Declared = Pick<RegisteredDataset, "description" | "capacity">;
 
@@ -72,7 +72,8 @@ export function twinOf(
 
 /**
  * Finds the registration whose split by person a dataset continues. Under its key, every id keeps its side whatever
- * happens to the rows. A table without the same ids may have the same persons under new pseudonyms.
+ * happens to the rows. A table without the same ids may have the same persons under new pseudonyms. A trainer's
+ * split cannot be continued, because it hashes ids in another way.
  * @param matches the versions that share person ids with the new one. A replaced version does not count, because its
  *   successor may have other pseudonyms.
  */
@@ -81,7 +82,8 @@ export function samePersonsAs(
 	matches: readonly SketchedRecords[],
 	registered: readonly RegisteredDataset[],
 ): RegisteredDataset | undefined {
-	const found = registered.filter((other) =>
+	const tables = registered.filter((other) => trainerOf(other) === undefined);
+	const found = tables.filter((other) =>
 		matches.some(
 			({ dataset, content, person }) =>
 				dataset === other.name && content === other.content && person === other.description.person,

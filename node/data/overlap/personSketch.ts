@@ -1,9 +1,10 @@
 /** Keyed bottom-k sample of a table's person ids. It recognizes the same persons in tables that share no row. */
 import type { ColumnChunk } from "../../../src/data/columns.ts";
 import { type PersonHash, personHash } from "../../../src/data/persons/personHash.ts";
+import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
 import { BottomK } from "./bottomK.ts";
 import { MIN_OVERLAP } from "./overlap.ts";
-import { DIGEST_RANGE, type PersonSketch } from "./sketch.ts";
+import { DIGEST_RANGE, DIGEST_WORDS, type PersonSketch } from "./sketch.ts";
 
 /** 256 KiB of digests. */
 const MAX_PERSONS = 32_768;
@@ -27,6 +28,17 @@ export class PersonSketchBuilder {
 		const digests = Float64Array.from(this.#sample.sample(), ({ hash }) => hash);
 		return { threshold: this.#sample.threshold, digests };
 	}
+}
+
+/**
+ * Sketches the persons of a trainer. A table's hash of an id is the beginning of a trainer's digest of it.
+ * @param digests SHA-256 of each person's id, 8 words each
+ */
+export function personSketchOfDigests(key: Uint8Array, digests: Uint32Array): PersonSketch {
+	const builder = new PersonSketchBuilder(key);
+	for (let at = 0; at < digests.length; at += DIGEST_WORDS)
+		builder.add({ rows: 1, persons: digests.subarray(at, at + PERSON_WORDS) });
+	return builder.finish();
 }
 
 /**

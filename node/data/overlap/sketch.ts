@@ -196,7 +196,7 @@ export class SketchBuilder {
 	}
 }
 
-const DIGEST_WORDS = 8;
+export const DIGEST_WORDS = 8;
 const DIGEST_CHUNK_ROWS = 4096;
 
 /**

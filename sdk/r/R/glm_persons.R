@@ -1,10 +1,15 @@
 # The person as a model's unit of privacy. The node knows each person by a hash of the ID, and asks about persons. A
 # request draws rows of each, and a person contributes the mean over these rows.
 
-# The Python package hashes IDs in the same way. Frozen: registered datasets are recognized and split by these digests.
-PERSON_DOMAIN <- "althing/person/1\x1f"
-# What a missing value becomes when its column is converted to text.
-MISSING_IDS <- c("", "NA", "<NA>", "NaN", "nan", "NaT", "None", "NULL", "null")
+# The node and the Python package hash IDs in the same way, so that the same persons share a budget everywhere.
+# Frozen: registered datasets are recognized and split by these digests.
+PERSON_DOMAIN <- c(charToRaw("althing/person-id/1"), as.raw(0))
+# Placeholders, and what a missing value becomes when its column is converted to text.
+MISSING_ID <- "(?i)^(?:[-?. ]*|#?n[./]?a\\.?|<na>|-?nan|nat|null|<null>|none|nil|\\\\n|undefined|unknown|missing)$"
+# A whole number with leading zeros or zero decimals. "1.000" may mean a thousand.
+WHOLE_ID <- "^(?![0-9]{1,3}[.,]000$)0*([0-9]+)(?:[.,]0+)?$"
+SCIENTIFIC_ID <- "^-?[0-9](?:[.,][0-9]+)?[eE]\\+[0-9]+$"
+UUID <- "(?i)^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$"
 # The node's limit on records, which the counts of an exact fit rely on. It cannot check the rows of persons.
 MAX_ROWS <- 2^24
 # The largest `privacy.rowsPerPerson` that a node accepts.
@@ -21,7 +26,7 @@ person_column <- function(person, variables) {
   column
 }
 
-# Each row's ID as text: 17, 17L and "17" are the same person. Messages quote no ID.
+# Each row's ID as text: 17, 17L, "17.0" and "017" are the same person. Messages quote no ID.
 person_ids <- function(data, column) {
   ids <- data[[column]]
   if (is.null(ids)) stop("The data have no column ", column, ".")
@@ -33,17 +38,22 @@ person_ids <- function(data, column) {
   }
   # Adding zero turns -0 into 0.
   texts <- if (isText) trimws(enc2utf8(as.character(ids)), whitespace = "[\\h\\v]") else sprintf("%.0f", ids + 0)
-  missing <- which(is.na(ids) | texts %in% MISSING_IDS)
+  missing <- which(is.na(ids) | grepl(MISSING_ID, texts, perl = TRUE))
   if (length(missing) > 0) stop("Row ", missing[1], " has no person ID in column ", column, ". Fill it in, or remove the row.")
-  texts
+  if (any(grepl(SCIENTIFIC_ID, texts, perl = TRUE))) {
+    stop("Column ", column, " has an ID in scientific notation, which may have lost digits. Write the IDs out in full.")
+  }
+  isUuid <- grepl(UUID, texts, perl = TRUE)
+  texts[isUuid] <- tolower(texts[isUuid])
+  sub(WHOLE_ID, "\\1", texts, perl = TRUE)
 }
 
 # `digests`, 32 bytes a person, and `rows`, each person's row numbers. The order of persons follows from their IDs alone.
 grouped_by_person <- function(ids) {
   distinct <- unique(ids)
-  hashes <- as.character(unclass(openssl::sha256(paste0(PERSON_DOMAIN, distinct))))
-  sorted <- order(hashes, method = "radix")
-  list(digests = bytes_of_hashes(hashes[sorted]), rows = unname(split(seq_along(ids), match(ids, distinct[sorted]))))
+  hashes <- vapply(distinct, function(id) unclass(openssl::sha256(c(PERSON_DOMAIN, charToRaw(id)))), raw(32), USE.NAMES = FALSE)
+  sorted <- do.call(order, lapply(1:32, function(byte) as.integer(hashes[byte, ])))
+  list(digests = c(hashes[, sorted]), rows = unname(split(seq_along(ids), match(ids, distinct[sorted]))))
 }
 
 # Returns function(chosen, max_rows, isSteady): the design of at most `max_rows` rows of each chosen person, drawn with the

@@ -72,10 +72,7 @@ record_digests <- function(data) {
     isNumber <- is.numeric(column) || inherits(column, c("POSIXt", "Date"))
     if (isNumber) sprintf("%.17g", as.numeric(column)) else enc2utf8(as.character(column))
   })
-  bytes_of_hashes(unclass(openssl::sha256(do.call(paste, c(unname(texts), sep = "\x1f")))))
-}
-
-bytes_of_hashes <- function(hashes) {
+  hashes <- unclass(openssl::sha256(do.call(paste, c(unname(texts), sep = "\x1f"))))
   hexadecimal <- matrix(as.integer(charToRaw(paste(hashes, collapse = ""))), 2)
   digits <- hexadecimal - 48L - 39L * (hexadecimal > 57L)
   as.raw(16L * digits[1, ] + digits[2, ])

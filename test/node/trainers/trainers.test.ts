@@ -1,10 +1,13 @@
 /** The node's side of a trainer: which code, which process, which records, and a job's rounds in a thread of their own. */
+
+import { createHash } from "node:crypto";
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { AlthingError } from "../../../crypto/error.ts";
 import { readHeld } from "../../../node/data/firstReading.ts";
+import { PersonSketchBuilder } from "../../../node/data/overlap/personSketch.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { Approvals } from "../../../node/trainers/approvals.ts";
 import { AttachedJobs, refusalOfTrainer } from "../../../node/trainers/attachedJobs.ts";
@@ -13,6 +16,7 @@ import { hashCode, removeCompiled } from "../../../node/trainers/codeFolder.ts";
 import { HeldRecords } from "../../../node/trainers/heldRecords.ts";
 import { packMessage, unpackMessage } from "../../../node/trainers/trainerMessage.ts";
 import { TrainerProcess } from "../../../node/trainers/trainerProcess.ts";
+import { personHashes } from "../../../src/data/persons/personIds.ts";
 import type { LocalJob } from "../../../src/jobs/localJob.ts";
 import type { LocalContribution } from "../../../src/jobs/sumRounds.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -342,6 +346,16 @@ describe("an organization's trainers", () => {
 			await expect(register(jobOf())).rejects.toThrow(/schema names no person/);
 			const { split, trainingRows, heldOutRows } = (await register(personJob())).dataset;
 			expect([split, trainingRows + heldOutRows]).toEqual(["person/trainer", 100]);
+		});
+
+		it("have the sketch of a table with the same persons", async () => {
+			const ids = Array.from({ length: 100 }, (_, id) => `P${id}`);
+			const hashes = ids.map((id) => createHash("sha256").update(`althing/person-id/1\0${id}`).digest());
+			const digests = new Uint32Array(Uint8Array.from(Buffer.concat(hashes)).buffer);
+			await attachments.attach("ward", { facts: ofPersons, arrays: { ...arrays(), digests } });
+			const table = new PersonSketchBuilder(new Uint8Array(32));
+			table.add({ rows: 100, persons: personHashes(ids, { source: "", name: "", type: "text" }, 0) });
+			expect((await register(personJob())).sketch.persons).toEqual(table.finish());
 		});
 
 		it("get no records of a job with another unit, and an earlier SDK counts as having records", async () => {

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import random
+import re
 import secrets
 import unicodedata
 import uuid
@@ -11,10 +12,15 @@ from typing import Any, Mapping
 
 import numpy
 
-# The R package hashes IDs in the same way. Frozen: registered datasets are recognized and split by these digests.
-_DOMAIN = "althing/person/1\x1f"
-# What a missing value becomes when its column is converted to text.
-_MISSING_TEXTS = frozenset({"", "NA", "<NA>", "NaN", "nan", "NaT", "None", "NULL", "null"})
+# The node and the R package hash IDs in the same way, so that the same persons share a budget everywhere.
+# Frozen: registered datasets are recognized and split by these digests.
+_DOMAIN = "althing/person-id/1\0"
+# Placeholders, and what a missing value becomes when its column is converted to text.
+_MISSING = re.compile(r"[-?. ]*|#?n[./]?a\.?|<na>|-?nan|nat|null|<null>|none|nil|\\n|undefined|unknown|missing", re.IGNORECASE)
+# A whole number with leading zeros or zero decimals. "1.000" may mean a thousand.
+_WHOLE = re.compile(r"(?![0-9]{1,3}[.,]000$)0*([0-9]+)(?:[.,]0+)?")
+_SCIENTIFIC = re.compile(r"-?[0-9](?:[.,][0-9]+)?[eE]\+[0-9]+")
+_UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 # From here on, a double may be the rounded value of another ID.
 _MAX_EXACT_FLOAT = 2**53
 
@@ -26,8 +32,8 @@ class Persons:
     the number, order or values of the rows.
 
     Args:
-        ids: each row's person, as whole numbers, strings or UUIDs. 17, 17.0 and "17" are the same person, and "017" is
-            another. Surrounding whitespace is ignored.
+        ids: each row's person, as whole numbers, strings or UUIDs. 17, 17.0, "17.0" and "017" are the same person.
+            Surrounding whitespace and the case of a UUID are ignored.
         rows: the number of rows in the dataset.
 
     Raises:
@@ -123,8 +129,11 @@ def _text_of(value: Any, row: int) -> str:
     if isinstance(value, float) and value.is_integer() and abs(value) < _MAX_EXACT_FLOAT:
         return str(int(value))
     text = unicodedata.normalize("NFC", str(value)).strip()
-    if text in _MISSING_TEXTS:
+    if _MISSING.fullmatch(text):
         raise ValueError(f"The row at index {row} has no person ID. Fill it in, or remove the row.")
+    if _SCIENTIFIC.fullmatch(text) and isinstance(value, str):
+        raise ValueError(f"The person ID at index {row} is in scientific notation, which may have lost digits. Write it out in full.")
     if isinstance(value, (str, uuid.UUID)):
-        return text
+        whole = _WHOLE.fullmatch(text)
+        return whole[1] if whole else text.lower() if _UUID.fullmatch(text) else text
     raise ValueError(f"The person ID at index {row} ({type(value).__name__}) is not an exact whole number or a string. Read the IDs as strings.")

@@ -71,14 +71,17 @@ test_that("a private fit weighs persons equally, and an exact fit weighs rows eq
 
 test_that("digests follow from the IDs alone, whatever their type", {
   digests <- function(ids) grouped_by_person(person_ids(list(id = ids), "id"))$digests
-  # printf 'althing/person/1\03717' | sha256sum, which the Python package's tests expect too.
-  expect_identical(paste(digests(17), collapse = ""), "3d41a1f6740b707370c26c175bd5e9906f8ad8768913d7bc10e69e7ebb24421c")
-  for (ids in list(c(100000L, 0L), c(" 0", "100000", "0"), factor(c("100000", "0")))) {
+  # printf 'althing/person-id/1\00017' | sha256sum, as in the tests of the node and the Python package.
+  expect_identical(paste(digests(17), collapse = ""), "64499fd8c104ad71390af2b4e695545faab5be1f9e8bd42c3c184e6b3af7478d")
+  for (ids in list(c(100000L, 0L), c(" 0", "100000", "0"), factor(c("100000", "0")), c("0100000", "100000.0", "00"))) {
     expect_identical(digests(ids), digests(c(-0, 1e5)))
   }
+  uuid <- "123e4567-e89b-12d3-a456-426614174000"
+  expect_length(digests(c(uuid, toupper(uuid), "1", "1.000", "a", "A")), 5 * 32)
+  expect_error(digests(as.character(1e5)), "scientific notation")
   changed <- transform(visits[c(900:1, 1:9), ], age = age / 2 + 20)
   expect_identical(glm_trainer(by_person, changed)$digests, glm_trainer(by_person, visits)$digests)
-  for (ids in list(c(1, NA), c("a", " "), c("a", "NA"))) expect_error(digests(ids), "^Row 2 has no person ID")
+  for (ids in list(c(1, NA), c("a", " "), c("a", "NA"), c("a", "Unknown"))) expect_error(digests(ids), "^Row 2 has no person ID")
   for (ids in list(1.5, 2^53, Inf, TRUE, Sys.Date())) expect_error(digests(ids), "not exact whole numbers")
   expect_error(glm_trainer(by_person, patients), "no column id")
 })
