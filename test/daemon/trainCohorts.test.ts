@@ -82,6 +82,10 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 	});
 	// 750 patients are in the ward. The noise has a standard deviation of 7.
 	expect(Math.abs(again.cohort.size - 750)).toBeLessThan(80);
+	expect(await train(file, "--label", "trend", "--person", "age")).toMatchObject({
+		detail: expect.stringContaining('whose person is "patient_id"'),
+		facts: { epsilonSpent: 0 },
+	});
 	const { differences, charges } = await node.call("budget.audit", {});
 	expect({ differences, open: charges.open }).toEqual({ differences: [], open: 0 });
 });

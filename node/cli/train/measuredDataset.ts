@@ -75,12 +75,12 @@ export async function addMeasured(run: Run, name: string): Promise<Prepared> {
 			const trained = withCohort(registered, options, refusal);
 			const schema = before.measurement === undefined ? trained : anonymous(trained);
 			countQuery(schema, shares.sizeEpsilon);
-			const prepared = { dataset: name, schema, publicTrainingRows, shares, allowance };
-			const request = checkRequest(run, prepared);
+			const sized = { dataset: name, schema, publicTrainingRows, shares, allowance };
+			const request = checkRequest(run, { ...sized, stream: false });
 			for (const stream of options.stream ? [true] : [false, true]) {
 				try {
-					await check(run, { ...request, stream, ...before });
-					return { registered, prepared, stream, limit };
+					await check(run, sized, { ...request, stream, ...before });
+					return { registered, prepared: { ...sized, stream }, limit };
 				} catch (error) {
 					if (!isBySize(error)) throw error;
 					if (!stream || options.stream) refusal = error;
@@ -102,13 +102,13 @@ export async function addMeasured(run: Run, name: string): Promise<Prepared> {
 		);
 		findings = measureColumns(plan, tallies);
 	}
-	const { registered: schema, prepared, stream, limit } = await fitted(findings, {});
+	const { registered: schema, prepared, limit } = await fitted(findings, {});
 	const description = schema as unknown as JsonObject;
 	const added = await addDataset(client, {
 		name,
 		path,
 		description,
-		stream,
+		stream: prepared.stream,
 		accept: true,
 		...(sheet === undefined ? {} : { sheet }),
 		...(decimal === undefined ? {} : { decimal }),

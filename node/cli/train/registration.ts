@@ -47,7 +47,7 @@ export async function prepare(asked: Run): Promise<Prepared> {
 				: isDeepStrictEqual(schema, wanted && sharedSchema(wanted));
 		if (!fits) continue;
 		run.warnings.push(...reuseWarnings(detail, schema, options), ...repeatedIdWarnings(detail));
-		return opened(run, detail.name, schema);
+		return opened(run, detail, schema);
 	}
 	const name = freeName(run.path, new Set(datasets.map((set) => set.name)));
 	return given === undefined
@@ -119,6 +119,12 @@ async function personOf(
 			"usage.invalid",
 			"--rows-per-person requires --person, or a schema with `person`.",
 		);
+	const other = registrations.find(({ schema }) => (schema.person ?? person) !== person);
+	if (other !== undefined)
+		throw new AlthingError(
+			"usage.invalid",
+			`The file is registered as dataset ${other.detail.name}, whose person is "${other.schema.person}" and not "${person}". Its budget cannot add up charges for two kinds of person. If the registration is wrong, run \`althing data rm ${other.detail.name}\`.`,
+		);
 	if (person === options.label)
 		throw new AlthingError(
 			"usage.invalid",
@@ -157,7 +163,7 @@ async function addDescribed(
 			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 		});
 		run.warnings.push(...(added.warnings ?? []));
-		return opened(run, name, datasetSchemaShape.parse(added.records));
+		return opened(run, added, datasetSchemaShape.parse(added.records));
 	};
 	if (options.stream) return add(true);
 	return add(false).catch(async (refusal: unknown) => {
@@ -170,15 +176,19 @@ async function addDescribed(
 }
 
 /** Opens a registered dataset and has the node check the queries and the job. */
-async function opened(run: Run, dataset: string, registered: DatasetSchema): Promise<Prepared> {
+async function opened(
+	run: Run,
+	{ name: dataset, streamed = false }: Dataset,
+	registered: DatasetSchema,
+): Promise<Prepared> {
 	const { client, options } = run;
 	const { publicTrainingRows, filter } = await client.call("train.open", { dataset });
 	const schema = trainedSchema(registered, options);
 	const shares = sharesOf(options, false, schema.person === undefined ? 0 : publicTrainingRows);
 	countQuery(schema, shares.sizeEpsilon);
 	const allowance = allowanceOf(options.epsilon, filter, shares);
-	const prepared = { dataset, schema, publicTrainingRows, shares, allowance };
-	await check(run, checkRequest(run, prepared));
+	const prepared = { dataset, schema, publicTrainingRows, shares, allowance, stream: streamed };
+	await check(run, prepared, checkRequest(run, prepared));
 	return prepared;
 }
 

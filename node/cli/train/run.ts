@@ -1,5 +1,5 @@
 /** State shared by the steps of `althing train`, and the node's check of a job before any charge. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
@@ -37,6 +37,8 @@ export interface Prepared {
 	readonly publicTrainingRows: number;
 	readonly shares: Shares;
 	readonly allowance: Allowance;
+	/** Whether the dataset is streamed, or will be once it is registered. */
+	readonly stream: boolean;
 }
 
 /** A long timeout for calls that read the whole file. */
@@ -75,11 +77,25 @@ const REFUSALS = {
 	training: /^(?:job|data|budget|policy)\./,
 };
 
-/** @throws AlthingError with the code that the job, or a release before it, would be refused with */
-export async function check({ client, options }: Run, request: ParamsOf<"train.check">): Promise<void> {
+/**
+ * @throws AlthingError with the code that the job, or a release before it, would be refused with; `data.needs_stream`
+ *   if persons do not fit in memory
+ */
+export async function check(
+	{ client }: Run,
+	{ schema }: Pick<Prepared, "schema">,
+	request: ParamsOf<"train.check">,
+): Promise<void> {
 	await client.call("train.check", request, READING).catch((error: unknown) => {
+		// This refusal depends on the number of rows, which one person can change. A retry with fewer categories or
+		// other settings would publish it with the model.
+		if (hasCode(error, "policy.memory") && schema.person !== undefined && !request.stream)
+			throw new AlthingError(
+				"data.needs_stream",
+				`${(error as Error).message} Pass --stream. If \`althing data ls\` lists the file, first run \`althing data rm ${request.dataset}\`.`,
+			);
 		const needsPerson =
-			options.person === undefined &&
+			schema.person === undefined &&
 			error instanceof AlthingError &&
 			/^(?:budget|policy)\.unit$/.test(error.code);
 		if (!needsPerson) throw error;
@@ -104,6 +120,7 @@ export function checkRequest({ options }: Run, prepared: Prepared): ParamsOf<"tr
 	return {
 		dataset: prepared.dataset,
 		spec: jobFor(options, prepared),
+		stream: prepared.stream,
 		queryEpsilon,
 		...(medianEpsilon && { medianEpsilon }),
 	};

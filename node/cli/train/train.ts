@@ -5,7 +5,7 @@
 
 import { resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../../../src/data/derivation/derivationText.ts";
 import type { AccountUnit } from "../../../src/privacy/budget/records.ts";
 import type { ShownMetrics } from "../../../src/techniques/training/evaluation/metricText.ts";
@@ -151,9 +151,10 @@ async function sizedJob(run: Run, prepared: Prepared, size: Size) {
 	const rowsPerPerson = options.rowsPerPerson ?? (await medianRows(run, prepared));
 	const wanted = jobFor({ ...options, rowsPerPerson }, prepared, size);
 	try {
-		await check(run, { dataset: prepared.dataset, spec: wanted });
+		await check(run, prepared, { dataset: prepared.dataset, spec: wanted, stream: prepared.stream });
 		return wanted;
 	} catch (error) {
+		if (hasCode(error, "data.needs_stream")) throw error;
 		if (prepared.schema.derivation !== undefined && error instanceof AlthingError)
 			warnings.push(
 				`The settings follow the size of the whole file, because those for the cohort were refused. ${error.message}`,
