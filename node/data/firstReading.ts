@@ -14,12 +14,19 @@ import {
 	heldSplitOf,
 	heldUnitOf,
 } from "../trainers/heldRecords.ts";
-import type { SketchedRecords } from "./accounts/sketchStore.ts";
 import { personSketchOfDigests } from "./overlap/personSketch.ts";
 import { type Sketch, sketchOfDigests } from "./overlap/sketch.ts";
 import type { RegisteredDataset } from "./registered.ts";
 import type { StreamSettings } from "./sources/location.ts";
-import { newSplit, nextSplit, revised, samePersonsAs, splitName, twinOf } from "./splitChoice.ts";
+import {
+	type DatasetVersion,
+	newSplit,
+	nextSplit,
+	revised,
+	samePersonsAs,
+	splitName,
+	twinOf,
+} from "./splitChoice.ts";
 import { splitWarnings } from "./splitWarnings.ts";
 import type { DataStreams } from "./streaming/streams.ts";
 import type { StreamedSet, Surveyed } from "./streaming/streamTasks.ts";
@@ -55,7 +62,7 @@ interface TableReading extends ReadingContext {
 	/** Stream the dataset regardless of its size. */
 	readonly stream: boolean;
 	/** Finds the versions of datasets that share person ids with a sketch. */
-	readonly withSamePersons: (sketch: Sketch) => Promise<readonly SketchedRecords[]>;
+	readonly withSamePersons: (sketch: Sketch) => Promise<readonly DatasetVersion[]>;
 }
 
 interface HeldReading extends ReadingContext {

@@ -6,11 +6,18 @@ import { toHex } from "../../crypto/encoding/cbor.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { isLegacySplit, type SplitKind } from "../../src/data/split/split.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
-import type { SketchedRecords } from "./accounts/sketchStore.ts";
 import { publicSizes } from "./publicSize.ts";
 import { type RegisteredDataset, scaledSplit, splitKind, splitOf, trainerOf } from "./registered.ts";
 
 type Declared = Pick<RegisteredDataset, "description" | "capacity">;
+
+/** One registration under a name, current or replaced. */
+export interface DatasetVersion {
+	readonly dataset: string;
+	readonly content: string;
+	/** The person column. */
+	readonly person?: string | undefined;
+}
 
 /** The kind of split to try for a dataset without a history. The survey finds out whether it is too large to count. */
 export function newSplit({ capacity, description }: Declared): SplitKind {
@@ -79,7 +86,7 @@ export function twinOf(
  */
 export function samePersonsAs(
 	name: string,
-	matches: readonly SketchedRecords[],
+	matches: readonly DatasetVersion[],
 	registered: readonly RegisteredDataset[],
 ): RegisteredDataset | undefined {
 	const tables = registered.filter((other) => trainerOf(other) === undefined);
