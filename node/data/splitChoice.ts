@@ -7,7 +7,14 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import { isLegacySplit, type SplitKind } from "../../src/data/split/split.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import { publicSizes } from "./publicSize.ts";
-import { type RegisteredDataset, scaledSplit, splitKind, splitOf, trainerOf } from "./registered.ts";
+import {
+	personColumnOf,
+	type RegisteredDataset,
+	scaledSplit,
+	splitKind,
+	splitOf,
+	trainerOf,
+} from "./registered.ts";
 
 type Declared = Pick<RegisteredDataset, "description" | "capacity">;
 
@@ -93,7 +100,7 @@ export function samePersonsAs(
 	const found = tables.filter((other) =>
 		matches.some(
 			({ dataset, content, person }) =>
-				dataset === other.name && content === other.content && person === other.description.person,
+				dataset === other.name && content === other.content && person === personColumnOf(other),
 		),
 	);
 	return found.find((other) => other.name === name) ?? found[0];

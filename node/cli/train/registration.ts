@@ -10,6 +10,7 @@ import { columnsOf, isLenient } from "../../../src/data/features/featureColumns.
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { overriding, sharedSchema } from "../../../src/data/formats/statedFormats.ts";
+import { fileNamer, mappingShape } from "../../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
@@ -49,6 +50,7 @@ export async function prepare(asked: Run): Promise<Prepared> {
 		run.warnings.push(...reuseWarnings(detail, schema, options), ...repeatedIdWarnings(detail));
 		return opened(run, detail, schema);
 	}
+	requireSamePersons(registrations, options.person, mapped.mapping);
 	const name = freeName(run.path, new Set(datasets.map((set) => set.name)));
 	return given === undefined
 		? addMeasured(run, name)
@@ -131,6 +133,29 @@ async function personOf(
 			`Column "${person}" identifies persons, so it cannot be the label.`,
 		);
 	return person;
+}
+
+/**
+ * Refuses a new registration that takes the persons from another column of the file. Under a mapping, the schema's name
+ * for the person can be that of any other column.
+ * @throws AlthingError `usage.invalid`
+ */
+function requireSamePersons(
+	registrations: readonly Registration[],
+	person: string | undefined,
+	mapping: JsonObject | undefined,
+): void {
+	if (person === undefined) return;
+	const columnUnder = (given: JsonObject = {}) => fileNamer(mappingShape.parse(given))(person);
+	const other = registrations.find(
+		({ detail, schema }) =>
+			schema.person !== undefined && columnUnder(detail.mapping) !== columnUnder(mapping),
+	)?.detail;
+	if (other === undefined) return;
+	throw new AlthingError(
+		"usage.invalid",
+		`The file is registered as dataset ${other.name}, which takes the persons from column "${columnUnder(other.mapping)}" and not "${columnUnder(mapping)}". Use the names of its schema in the flags, or pass --schema with a --mapping that keeps that column.`,
+	);
 }
 
 /** @throws AlthingError `train.no_column`, or as {@link trainedSchema} */

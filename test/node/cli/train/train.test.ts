@@ -113,6 +113,15 @@ it(
 	},
 );
 
+it("does not look for a mapped registration's person under the schema's name", TEST, async () => {
+	const records = { ...SCHEMA, name: "shared", person: "patient" };
+	const answers: Answers = {
+		"data.list": () => ({ datasets: [{ name: "shared", path: join(folder, "table.csv") }] }),
+		"data.show": () => ({ name: "shared", records, mapped: true, mapping: { patient: "PatNr" } }),
+	};
+	await expect(trainWith(answers, join(folder, "schema.json"))).rejects.toThrow(/"PatNr" and not "patient"/);
+});
+
 it("states that nothing was spent when the node does not start", TEST, async () => {
 	const { stdout } = await runCli([
 		...["--json", "--data-dir", join(folder, "node"), "train", join(folder, "table.csv")],

@@ -1,14 +1,24 @@
 /** Mapped datasets with a real store and a real ledger. */
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../../crypto/primitives/passphraseEncryption.ts";
 import type { CallContext } from "../../../../node/api/call.ts";
+import { backUp } from "../../../../node/backup/backup.ts";
+import { restore } from "../../../../node/backup/restore.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { mappingText } from "../../../../node/cli/data/mappingText.ts";
 import { Datasets } from "../../../../node/data/datasets.ts";
 import { accountOf, type RegisteredDataset, splitIdOf } from "../../../../node/data/registered.ts";
 import { nextSplit } from "../../../../node/data/splitChoice.ts";
+import { createKeystore } from "../../../../node/keystore/keystore.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
+import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import { encodeGlobalState, initialState } from "../../../../src/techniques/training/release/globalState.ts";
+import { WHO } from "../../../src/techniques/training/federation.ts";
 import { refusal, scratch } from "../files/tables.ts";
 
 const { folder, saved } = scratch();
@@ -19,6 +29,7 @@ const SCHEMA = {
 };
 const RENAMED = { dose: "Dosis", ill: { column: "Befund", values: { 1: "no", 2: "yes" } } };
 const MAPPING = { ...RENAMED, dose: { column: "Dosis", factor: 1000 }, ignore: ["PatNr", "FallNr"] };
+const SETTINGS = { batchMemoryMiB: 8, engineMemoryMiB: 256, engineThreads: 1, thresholdMiB: 1 };
 
 let store: Store;
 let datasets: Datasets;
@@ -29,8 +40,7 @@ beforeAll(async () => {
 	const { journal, audit } = store;
 	const defaults = { epsilon: 10, delta: 1e-5 };
 	const budgets = new Budgets({ journal, audit, condensed: undefined, records: [], defaults });
-	const settings = { batchMemoryMiB: 8, engineMemoryMiB: 256, engineThreads: 1, thresholdMiB: 1 };
-	reopened = () => Datasets.open(store, budgets.openAccount.bind(budgets), () => [], settings);
+	reopened = () => Datasets.open(store, budgets.openAccount.bind(budgets), () => [], SETTINGS);
 	datasets = await reopened();
 });
 afterAll(async () => {
@@ -84,6 +94,74 @@ it("reports another split if the persons come from another column", { tags: "slo
 	const [account, split] = await identityWith("FallNr", "PatNr", 1);
 	expect(account).toBe(first[0]);
 	expect(split).not.toBe(first[1]);
+});
+
+it("keeps each person's side in a new extract with a renamed person column", { tags: "slow" }, async () => {
+	const description = { ...SCHEMA, person: "patient" };
+	const mapping = { ...MAPPING, patient: "PatNr", ignore: ["FallNr"] };
+	const path = visits(7000);
+	await datasets.add({ name: "may", path, description, mapping });
+	const longer = saved(`${await readFile(path, "utf8")}\n7001,1,7999.5,1`);
+	await datasets.add({ name: "june", path: longer, description, mapping });
+	expect(identityOf("june")).toEqual(identityOf("may"));
+});
+
+it("streams converted records to a training round", { tags: "slow" }, async () => {
+	const path = visits(8000);
+	const converted = Array.from({ length: 200 }, (_, i) => `${(8000.5 + i) * 1000},${i % 2 ? "yes" : "no"}`);
+	await datasets.add({ name: "streamed", path, description: SCHEMA, mapping: MAPPING, stream: true });
+	const job = {
+		name: "doses",
+		technique: "federated_learning",
+		data: { set: "streamed" },
+		model: { kind: "logistic_regression" },
+		training: { rounds: 1, expectedBatch: 300 },
+		privacy: { mechanism: "distributed_gaussian", samplingRate: 0.2, epsilon: 2, delta: 1e-6 },
+	};
+	const set = datasets.streamed("streamed")!;
+	const spec = resolveSpecification(checkAnyJob(job), set.description) as ResolvedJobSpec;
+	const plan = planTraining(spec, WHO);
+	const state = encodeGlobalState(initialState(spec, plan, "job", new Uint8Array(32)));
+	const { batches } = await datasets.streams.round("job", {
+		set,
+		spec,
+		plan,
+		state,
+		round: 0,
+		backend: "onnx",
+	});
+	const { features, labels } = batches[0]!;
+	const drawn = Array.from(features, (dose, row) => `${dose},${labels[row] ? "yes" : "no"}`);
+	expect(drawn.length).toBeGreaterThan(0);
+	expect(converted).toEqual(expect.arrayContaining(drawn));
+});
+
+it("keeps the mapping in a backup", { tags: "slow" }, async () => {
+	const [directory, backup, dataDirectory] = [join(folder, "old"), join(folder, "copy"), join(folder, "new")];
+	const passphrase = "correct horse";
+	const { storeKey: key } = await createKeystore({
+		directory,
+		passphrase,
+		cost: WEAK_PASSPHRASE_COST_FOR_TESTS,
+	});
+	const inNode = async (node: string, use: (opened: Datasets) => Promise<void>) => {
+		const own = await openStore({ directory: join(node, "store"), key });
+		const opened = await Datasets.open(
+			own,
+			async (name) => name,
+			() => [],
+			SETTINGS,
+		);
+		await use(opened).finally(() => opened.streams.stop().then(() => own.close()));
+	};
+	await inNode(directory, async (old) => {
+		await old.add({ name: "kept", path: visits(9000), description: SCHEMA, mapping: MAPPING });
+		await backUp(directory, backup);
+	});
+	await restore({ backup, dataDirectory, passphrase });
+	await inNode(dataDirectory, async (restored) => {
+		expect((await restored.records("kept")).features[0]).toBe(9_000_500);
+	});
 });
 
 it("stores the mapping, and shows it only to the operator", { tags: "slow" }, async () => {
