@@ -23,9 +23,13 @@ export function columnsNamed({ features, label, key, person }: DatasetSchema): s
 	].map(normalText);
 }
 
+export function isPositionalName(name: string): boolean {
+	return /^V\d+$/.test(name);
+}
+
 function isPositional(description: DatasetSchema): boolean {
 	const names = columnsNamed(description);
-	return names.length > 0 && names.every((name) => /^V\d+$/.test(name));
+	return names.length > 0 && names.every(isPositionalName);
 }
 
 /** Whether a schema was written for files without a header: it has `columnOrder`, or names such as `V3`. */

@@ -33,11 +33,11 @@ export async function predictionFormats(
 	if (typeof flags.mapping === "string")
 		return { stated: given, mapping: await readMappingFile(flags.mapping, registered) };
 	const dataset = await datasetOf(node, job);
-	if (dataset === undefined || !isSameShape(datasetSchemaShape.parse(dataset.records), registered))
-		return { stated: given };
 	// The formats of a mapped dataset describe files in the organization's own terms.
-	if (dataset.mapped && flags.mapping === false) return { stated: given };
-	const mapping = mappingOf(dataset);
+	if (dataset === undefined || (dataset.mapped && flags.mapping === false)) return { stated: given };
+	const hasSameSchema = isSameShape(datasetSchemaShape.parse(dataset.records), registered);
+	const mapping = mappingOf(dataset, hasSameSchema);
+	if (!hasSameSchema) return { stated: given };
 	const isRegistered = dataset.path === resolve(path);
 	if (mapping !== undefined && !isRegistered)
 		warn(
@@ -47,12 +47,13 @@ export async function predictionFormats(
 }
 
 /** Without the mapping, a file in other units but with the schema's names would be misread in silence. */
-function mappingOf({ name, mapped, mapping }: DatasetDetail): Mapping | undefined {
+function mappingOf({ name, mapped, mapping }: DatasetDetail, hasSameSchema: boolean): Mapping | undefined {
 	if (!mapped) return undefined;
-	if (mapping !== undefined) return mappingShape.parse(mapping);
+	if (mapping !== undefined && hasSameSchema) return mappingShape.parse(mapping);
+	const obstacle = hasSameSchema ? "that only the operator can read" : "to another schema than the model's";
 	throw new AlthingError(
 		"usage.invalid",
-		`Dataset ${name} has a mapping, which only the operator can read. Pass --mapping FILE, or --no-mapping if your file has the schema's names, units and codes.`,
+		`Dataset ${name} has a mapping ${obstacle}. Pass --mapping FILE, or --no-mapping if your file has the schema's names, units and codes.`,
 	);
 }
 

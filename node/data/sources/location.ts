@@ -4,7 +4,7 @@ import { stat } from "node:fs/promises";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { decidedFormatsSchema, type StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
+import { fileSchema, leavesOrderOpen } from "../../../src/data/mapping/fileSchema.ts";
 import { type Mapping, mappingShape } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed } from "../../../src/data/split/split.ts";
@@ -110,7 +110,14 @@ export async function recognized(
 		kind === "zip"
 			? await (await import("../files/workbook/sheetText.ts")).findSheet(path, name, description)
 			: undefined;
-	return { kind: "csv", ...file, format: await textFormat({ path, gzip, sheet }, { description, decimal }) };
+	const format = await textFormat({ path, gzip, sheet }, { description, decimal });
+	if (format.header === "none" && shared && mapping && leavesOrderOpen(shared, mapping))
+		throw new AlthingError(
+			"data.no_header",
+			`Data file ${path} has no header, and the mapping places only some of its columns. Add a header line, or map every column to its position: V1, V2 and so on.`,
+			{ path },
+		);
+	return { kind: "csv", ...file, format };
 }
 
 /**

@@ -2,7 +2,7 @@
  * Restates a shared schema in the terms of one mapped file. Readers open the file with that schema, so none of them
  * knows about mappings, and mappedSource.ts converts the codes that they yield.
  */
-import { columnsNamed, statesOrder } from "../columnOrder.ts";
+import { columnsNamed, isPositionalName, statesOrder } from "../columnOrder.ts";
 import { missingCodeValues, type ReadColumn } from "../features/cellCodes.ts";
 import { type FeatureColumn, isLenient } from "../features/featureColumns.ts";
 import { keyColumnsOf } from "../features/keyColumns.ts";
@@ -31,6 +31,20 @@ const OTHER_CLASS = "\u0000";
 /** Returns the schema by which a file is read: the shared one, unless there is a mapping. */
 export function fileSchema(schema: DatasetSchema, mapping: Mapping | undefined): DatasetSchema {
 	return mapping === undefined ? schema : restated(schema, mapping).local;
+}
+
+/**
+ * Whether a mapping moves some columns of a headerless file without placing all of them. Such a file would be read in
+ * the schema's order, as if those entries were absent.
+ */
+export function leavesOrderOpen(schema: DatasetSchema, mapping: Mapping): boolean {
+	const names = new Set(columnsNamed(schema));
+	const inFile = fileNamer(mapping);
+	const pairs = [...names].map((name) => [name, inFile(name)] as const);
+	if (pairs.every(([, column]) => isPositionalName(column))) return false;
+	return pairs.some(
+		([name, column]) => column !== name && (names.has(column) || [name, column].some(isPositionalName)),
+	);
 }
 
 /**

@@ -61,3 +61,11 @@ it("refuses to guess whether a file needs the mapping", async () => {
 		refusal("usage.invalid_file", /cannot be mapped/),
 	);
 });
+
+it("does not drop the mapping of a dataset whose schema has changed since the job", async () => {
+	const schema = { ...SCHEMA, features: { ...SCHEMA.features, scale: "symmetric" as const } };
+	await expect(rowsIn(csvOf(shared.rows), undefined, { schema })).rejects.toMatchObject(
+		refusal("usage.invalid", /another schema.*--no-mapping/),
+	);
+	expect((await rowsIn(csvOf(shared.rows), false, { schema })).rows[0]).toEqual(FIRST_ROW);
+});

@@ -202,6 +202,20 @@ it("reads a file without a header in the schema's order, or by position", async 
 	expect(await read("a: V2\nb: V1")).toEqual([7, 5, 8, 6]);
 });
 
+it.each([
+	[{ a: NUMBER, b: NUMBER }, { columnOrder: ["a", "b"] }, "a: V2"],
+	[{ a: NUMBER, b: NUMBER }, { columnOrder: ["a", "b"] }, "a: b\nb: a"],
+	[{ V2: NUMBER, V1: NUMBER }, {}, "V2: Alter"],
+])(
+	"refuses a mapping that leaves the order of a headerless file open: %#",
+	async (columns, more, mapping) => {
+		const schema = schemaOf(columns, more);
+		await expect(codesIn(mappedFile("5,7\n6,8", mapping, schema), schema)).rejects.toMatchObject(
+			refusal("data.no_header", /V1, V2/),
+		);
+	},
+);
+
 it("names the file's column if the file lacks it", async () => {
 	const { rows, mapping } = CLINICS.german;
 	await expect(
