@@ -38,6 +38,8 @@ export const federationDatasets = z.object({
 				member.extend({
 					/** False only for this organization's own datasets. */
 					published: z.boolean(),
+					/** Why publishing this organization's schema needs `accept`. */
+					warning: z.string().optional(),
 					/** The unit of privacy that the schema implies. */
 					unit: z.enum(["record", "person"]),
 					differences: z.array(difference),
@@ -53,7 +55,6 @@ export const publication = z.object({
 	name: shortName,
 	/** Exactly what the members receive, besides the name. */
 	schema: jsonObject,
-	warnings: z.array(z.string()),
 });
 
 /** How a job fits the members' published schemas. It is advice: members can lie, and they apply their own policies. */
@@ -79,8 +80,8 @@ export type Publication = z.infer<typeof publication>;
 export type SchemaFit = z.infer<typeof schemaFit>;
 
 export interface OfferService {
-	/** Throws `data.not_found`, `federation.not_member` or `offers.past_limit`. */
-	publish(params: { name: string }, context: CallContext): Promise<Publication>;
+	/** Throws `data.not_found`, `federation.not_member`, `offers.measured_schema` or `offers.past_limit`. */
+	publish(params: { name: string; accept?: boolean | undefined }, context: CallContext): Promise<Publication>;
 	/** Throws `data.not_found`. Does nothing if the dataset is not published. */
 	unpublish(params: { name: string }, context: CallContext): Promise<void>;
 	/** Throws `data.not_found` if nobody is known to have the named dataset. */

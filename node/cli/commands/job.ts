@@ -7,6 +7,7 @@ import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind } from "../common/session.ts";
 import { shortId, table, timeText } from "../common/text.ts";
 import { ACCEPT_KEYS, fetchKeyReport, keyReportText, reviewKeys, UNUSABLE_KEYS } from "../data/keyReport.ts";
+import { schemaProblems } from "../data/offerText.ts";
 import { disclosureBlocks } from "../jobs/disclosureText.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { jobLine, jobStatusText, jobText } from "../jobs/jobText.ts";
@@ -46,7 +47,11 @@ export function registerJob(program: Command, bind: Bind): void {
 			const check = await (await client()).call("job.check", { file: JSON.stringify(spec) });
 			for (const notice of check.notices ?? []) out.note(`warning: ${notice}`);
 			const keys = await fetchKeyReport(session, { spec });
-			const problems = [...check.problems, ...(keys?.isUsable === false ? [UNUSABLE_KEYS] : [])];
+			const problems = [
+				...check.problems,
+				...schemaProblems(check.schemas),
+				...(keys?.isUsable === false ? [UNUSABLE_KEYS] : []),
+			];
 			out.result({ ...check, problems, keys }, (found) =>
 				[...(keys === undefined ? [] : [keyReportText(keys)]), jobCheckText(found, out)].join("\n\n"),
 			);

@@ -51,6 +51,15 @@ export function schemaFitBlocks({ members, summary }: SchemaFit): string[] {
 	];
 }
 
+/** Returns a problem if so many members' published schemas differ that the job cannot start. */
+export function schemaProblems(schemas: SchemaFit | undefined): { code: string; message: string }[] {
+	if (schemas?.enough !== "no" || !schemas.members.some(({ self, fit }) => !self && fit === "differs"))
+		return [];
+	const message =
+		"By their published schemas, members that the job needs would refuse it. Change the job, or agree on one schema. You can still submit it.";
+	return [{ code: "job.schemas_differ", message }];
+}
+
 function differencesText(
 	subject: string,
 	reference: string,

@@ -1,18 +1,19 @@
 /** `althing data publish` and `unpublish`. */
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Publication } from "../../api/data/offers.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 
 export function registerPublishing(data: Command, bind: Bind): void {
-	bind(
+	bind<{ accept?: true }>(
 		data
 			.command("publish <name>")
-			.description("publish a dataset's name and public schema to the federation"),
-		async ({ client, out }, [name = ""]) => {
-			out.result(await publish(await client(), name, out), () => publishedText(name));
+			.description("publish a dataset's name and public schema to the federation")
+			.option("--accept", "publish the schema even if it seems to be measured from the records"),
+		async ({ client, out }, [name = ""], { accept }) => {
+			const answer = await (await client()).call("data.publish", { name, ...(accept && { accept }) });
+			out.result(answer, () => publishedText(name));
 		},
 	);
 
@@ -28,18 +29,12 @@ export function registerPublishing(data: Command, bind: Bind): void {
 /** Publishes a dataset for `data add --publish`. An error says that the dataset stays registered. */
 export async function publishAdded(node: RpcClient, name: string, out: Output): Promise<void> {
 	try {
-		await publish(node, name, out);
+		await node.call("data.publish", { name });
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
 		throw new AlthingError(error.code, `${name} was added, but not published. ${error.message}`, error.facts);
 	}
 	out.note(publishedText(name));
-}
-
-async function publish(node: RpcClient, name: string, out: Output): Promise<Publication> {
-	const publication = await node.call("data.publish", { name });
-	for (const warning of publication.warnings) out.note(`warning: ${warning}`);
-	return publication;
 }
 
 function publishedText(name: string): string {

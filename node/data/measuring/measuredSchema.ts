@@ -3,7 +3,7 @@
  * record.
  */
 
-import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import { type FeatureColumn, isLenient } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { middleOf } from "../describing/proposal.ts";
 import { isYesOrNo } from "../describing/publicWords.ts";
@@ -47,6 +47,20 @@ export function schemaOf(
 		...(person === undefined ? {} : { person }),
 		...(ignore.length === 0 ? {} : { ignore }),
 	};
+}
+
+/** Whether a schema has the form that {@link schemaOf} gives it. Measured schemas carry no marker, and can be copied. */
+export function looksMeasured({ key, features }: DatasetSchema): boolean {
+	const hasForm = (column: FeatureColumn) =>
+		column.kind === "category"
+			? column.values.every((value, i) => i === 0 || column.values[i - 1]! <= value)
+			: isLenient(column) && column.missing === (column.kind === "yes-no" ? "no" : middleOf(column.bounds));
+	return (
+		key === undefined &&
+		features.scale === "symmetric" &&
+		"columns" in features &&
+		features.columns.every(hasForm)
+	);
 }
 
 /** Returns the schema's label, or undefined if neither bounds nor two classes are known. */

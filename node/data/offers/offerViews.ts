@@ -1,15 +1,17 @@
 /** RPC views of published schemas. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { OfferList } from "../../../protocols/offers/offerList.ts";
-import { isLenient } from "../../../src/data/features/featureColumns.ts";
-import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
 import type { RegisteredSchema } from "../../../src/data/schema.ts";
 import { schemaDifferences, schemaParts } from "../../../src/data/schemaDifferences.ts";
-import type { FederationDatasets, Publication } from "../../api/data/offers.ts";
-import type { RegisteredDataset } from "../registered.ts";
+import type { FederationDatasets } from "../../api/data/offers.ts";
+import { looksMeasured } from "../measuring/measuredSchema.ts";
 
 type Compared = FederationDatasets["datasets"][number];
 type Member = Compared["reference"];
+
+/** Shown before such a schema is published, because that cannot be undone. */
+export const MEASURED_WARNING =
+	"This schema looks like one that althing train measured. If so, its bounds and categories are differentially private results about the records, and it names every column of the file. Members can keep it after it is withdrawn.";
 
 interface Holder {
 	readonly member: Member;
@@ -52,6 +54,7 @@ export function comparedDatasets(
 				holders: holders.map(({ member, schema }) => ({
 					...member,
 					published: !member.self || published.has(name),
+					...(member.self && looksMeasured(schema) && { warning: MEASURED_WARNING }),
 					unit: schema.person === undefined ? "record" : "person",
 					differences: schemaDifferences(reference.schema, schema),
 					...(only === undefined ? {} : { schema }),
@@ -66,26 +69,4 @@ function referenceOf(holders: readonly Holder[]): Holder {
 	if (own !== undefined) return own;
 	const alike = [...Map.groupBy(holders, ({ schema }) => JSON.stringify(schema)).values()];
 	return alike.reduce((largest, group) => (group.length > largest.length ? group : largest))[0]!;
-}
-
-export function publicationOf(dataset: RegisteredDataset): Publication {
-	const measured =
-		"This schema looks like one that `althing train` measured from the records. Its bounds and categories then reveal as much as that measurement's epsilon allows, and it names every column of the file. Other members' schemas are unlikely to match it.";
-	return {
-		name: dataset.name,
-		schema: sharedSchema(dataset.description),
-		warnings: looksMeasured(dataset) ? [measured] : [],
-	};
-}
-
-/** Measured schemas carry no marker, so they are recognized by the form that measuring/measuredSchema.ts gives them. */
-function looksMeasured({ name, source, description }: RegisteredDataset): boolean {
-	const { features } = description;
-	return (
-		source === "inline" &&
-		description.name === name &&
-		features.scale === "symmetric" &&
-		"columns" in features &&
-		features.columns.every((column) => column.kind === "category" || isLenient(column))
-	);
 }

@@ -6,13 +6,15 @@ import type { CharterChain } from "../../../protocols/federation/index.ts";
 import { OfferExchange, type OffersChanged } from "../../../protocols/offers/exchange.ts";
 import { decodeOfferMessage, type OfferMessage } from "../../../protocols/offers/messages.ts";
 import { encodeOffers, type OfferList } from "../../../protocols/offers/offerList.ts";
+import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
 import type { CallContext, NewEvent } from "../../api/call.ts";
 import type { FederationDatasets, OfferService, Publication } from "../../api/data/offers.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
 import type { Datasets } from "../datasets.ts";
-import { comparedDatasets, publicationOf } from "./offerViews.ts";
+import { looksMeasured } from "../measuring/measuredSchema.ts";
+import { comparedDatasets, MEASURED_WARNING } from "./offerViews.ts";
 import type { Publications } from "./publications.ts";
 
 const CHANNEL = "offers";
@@ -59,17 +61,25 @@ export class Offers implements OfferService {
 		return this.#machine.offersOf(peer);
 	}
 
-	async publish({ name }: { name: string }, { caller }: CallContext): Promise<Publication> {
+	async publish(
+		...[{ name, accept }, { caller }]: Parameters<OfferService["publish"]>
+	): Promise<Publication> {
 		const { datasets, publications } = this.#options;
-		const dataset = datasets.require(name);
+		const { description } = datasets.require(name);
 		if (this.#chain === undefined)
 			throw new AlthingError(
 				"federation.not_member",
 				"This node is not a member of a federation. Join one, and then publish the schema.",
 			);
+		if (!accept && looksMeasured(description) && !this.#own().has(name))
+			throw new AlthingError(
+				"offers.measured_schema",
+				`${MEASURED_WARNING} To publish it anyway, run \`althing data publish ${name} --accept\`.`,
+				{ name },
+			);
 		await publications.add(name, this.#chain.federationId, caller.tokenName);
 		this.#ownChanged();
-		return publicationOf(dataset);
+		return { name, schema: sharedSchema(description) };
 	}
 
 	async unpublish({ name }: { name: string }, { caller }: CallContext): Promise<void> {
@@ -111,7 +121,7 @@ export class Offers implements OfferService {
 			}),
 		];
 		this.#membership = { network, federation, unsubscribe };
-		this.#driver.step(() => this.#machine.publish(encodeOffers(this.#own())));
+		this.#ownChanged();
 		this.charterChanged();
 	}
 
@@ -140,9 +150,8 @@ export class Offers implements OfferService {
 		return this.#options.publications.offersTo(this.#chain?.federationId);
 	}
 
-	async #withdraw(name: string, actor: string | undefined): Promise<void> {
-		await this.#options.publications.withdraw(name, actor);
-		this.#ownChanged();
+	#withdraw(name: string, actor: string | undefined): Promise<void> {
+		return this.#options.publications.withdraw(name, actor, () => this.#ownChanged());
 	}
 
 	#ownChanged(): void {

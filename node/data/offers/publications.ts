@@ -62,12 +62,14 @@ export class Publications {
 		});
 	}
 
-	withdraw(name: string, actor: string | undefined): Promise<void> {
+	/** @param stopOffering runs once {@link offersTo} omits the dataset */
+	withdraw(name: string, actor: string | undefined, stopOffering?: () => void): Promise<void> {
 		return this.#inTurn(async () => {
 			if (!this.#consents.has(name)) return;
 			// Logged last, so that the log never calls a schema withdrawn while it is offered.
 			await this.#collection.delete(name);
 			this.#consents.delete(name);
+			stopOffering?.();
 			await this.#audit.append({ type: "data.unpublished", actor, dataset: name, facts: {} });
 		});
 	}

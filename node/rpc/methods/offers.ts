@@ -11,9 +11,14 @@ export const offerMethods = [
 		name: "data.publish",
 		summary: "Publish a dataset's name and public schema to the current and future members of the federation",
 		roles: ["privacy_officer"],
-		params: named,
+		params: named.extend({
+			accept: z
+				.boolean()
+				.optional()
+				.describe("Publishes the schema even if it seems to be measured from the records"),
+		}),
 		result: publication,
-		errors: ["data.not_found", "federation.not_member", "offers.past_limit"],
+		errors: ["data.not_found", "federation.not_member", "offers.measured_schema", "offers.past_limit"],
 		handler: (context, params) => context.services.offers.publish(params, context),
 	}),
 	defineMethod({

@@ -5,6 +5,9 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
 import { startDaemon } from "../../../node/daemon/daemon.ts";
+import type { Findings } from "../../../node/data/measuring/findings.ts";
+import { schemaOf } from "../../../node/data/measuring/measuredSchema.ts";
+import type { MeasuringPlan } from "../../../node/data/measuring/measuringPlan.ts";
 import { createKeystore } from "../../../node/keystore/keystore.ts";
 import { createRpcClient } from "../../../node/rpc/client.ts";
 import { techniqueNames } from "../../../src/catalog/techniques.ts";
@@ -94,7 +97,7 @@ describe("discovery", { tags: "slow" }, () => {
 		await client.call("federation.create", { name: "clinics", rules: { privacyFloor } });
 		await expect(client.call("data.publish", { name: "other" })).rejects.toThrow(/no dataset named/);
 		expect(await holdersAt(0)).toEqual([]);
-		expect(await client.call("data.publish", { name: "visits" })).toMatchObject({ warnings: [] });
+		expect(await client.call("data.publish", { name: "visits" })).toMatchObject({ name: "visits" });
 		for (const [at, organization] of ["South", "West"].entries()) {
 			const { ticket } = await client.call("federation.invite", { organization });
 			await nodes[at + 1]!.client.call("federation.join", { ticket });
@@ -111,13 +114,13 @@ describe("discovery", { tags: "slow" }, () => {
 			expect(await fitsOf(COUNT)).toEqual({ North: "matches", South: "unpublished", West: "unpublished" }),
 		);
 		expect((await check(COUNT)).schemas).toMatchObject({ needed: 3, enough: "unknown" });
+		const job = join(folder, "job.json");
+		await writeFile(job, JSON.stringify(COUNT));
+		expect((await nodes[0]!.cli("job", "check", job)).code).toBe(0);
 
 		await nodes[1]!.client.call("data.publish", { name: "visits" });
 		const file = join(folder, "schema.json");
-		await writeFile(
-			file,
-			JSON.stringify(schemaWith({ unit: "a\u009b2J\n\u0303", missing: 50, unreadable: "missing" })),
-		);
+		await writeFile(file, JSON.stringify(schemaWith({ unit: "a\u009b2J\n\u0303" })));
 		const added = await nodes[2]!.cli(
 			"data",
 			"add",
@@ -127,18 +130,15 @@ describe("discovery", { tags: "slow" }, () => {
 			file,
 			"--publish",
 		);
-		expect(added.stderr).toMatch(/measured from the records.*\nPublished/);
+		expect(added.stderr).toMatch(/Published/);
 		await eventually(async () =>
 			expect(await fitsOf(COUNT)).toEqual({ North: "matches", South: "matches", West: "differs" }),
 		);
 		expect(await check(COUNT)).toMatchObject({ problems: [], spec: COUNT, schemas: { enough: "no" } });
 
-		await writeFile(file, JSON.stringify(COUNT));
-		for (const { code, stdout } of [
-			await nodes[0]!.cli("job", "check", file),
-			await nodes[0]!.cli("data", "ls", "--federation"),
-		]) {
-			expect(code).toBe(0);
+		const checked = await nodes[0]!.cli("job", "check", job);
+		expect(checked).toMatchObject({ code: 6, stdout: expect.stringContaining("job.schemas_differ") });
+		for (const { stdout } of [checked, await nodes[0]!.cli("data", "ls", "--federation")]) {
 			expect(stdout).toMatch(/at West differs:\n {2}column age\n.*\n {4}West: number, .*unit "a\?2J/);
 		}
 	});
@@ -180,6 +180,23 @@ describe("discovery", { tags: "slow" }, () => {
 		await nodes[1]!.stop();
 		nodes[1] = await start(nodes[1]!.directory);
 		await eventually(async () => expect(await holdersAt(1)).toEqual(["South", "North"]));
+	});
+
+	it("warns before it publishes a measured schema, under any name", async () => {
+		const { client, cli } = nodes[0]!;
+		const findings = new Map([["age", { kind: "number", bounds: [16, 96] }]]) as Findings;
+		const plan = { header: ["id", "age", "ill"], declared: new Map() } as unknown as MeasuringPlan;
+		const file = join(folder, "measured.json");
+		await writeFile(file, JSON.stringify(schemaOf("visits", plan, findings)));
+		const added = await cli("data", "add", "copy", join(folder, "visits.csv"), "--schema", file, "--publish");
+		expect(added).toMatchObject({
+			code: 1,
+			stderr: expect.stringMatching(/not published.*measured.*--accept/),
+		});
+		const own = async () => (await client.call("data.offers", { name: "copy" })).datasets[0]!.holders[0];
+		expect(await own()).toMatchObject({ published: false, warning: expect.stringContaining("measured") });
+		expect((await cli("data", "publish", "copy", "--accept")).code).toBe(0);
+		expect(await own()).toMatchObject({ published: true });
 	});
 
 	it("finds that a party of a PSI job has no key", async () => {

@@ -95,19 +95,24 @@ function OwnDatasets({ members, datasets }: Listing) {
 	);
 }
 
-function Publish({ name, published }: Row) {
+function Publish({ name, published, warning }: Row) {
 	const label = published ? "Unpublish" : "Publish";
 	return (
 		<Confirm
 			label={label}
 			title={`${label} the schema of ${name}?`}
-			onConfirm={() => call(published ? "data.unpublish" : "data.publish", { name })}
+			onConfirm={() =>
+				published
+					? call("data.unpublish", { name })
+					: call("data.publish", { name, accept: warning !== undefined })
+			}
 		>
 			<p>
 				{published
 					? "Members stop listing it, but they may have kept a copy."
-					: "Current and future members see its name, columns, bounds and categories, including any that were measured from the records. Its size and location are not sent."}
+					: "Current and future members see its name, columns, bounds and categories. Its size and location are not sent."}
 			</p>
+			{warning && !published && <Notice tone="warning">{warning}</Notice>}
 		</Confirm>
 	);
 }
