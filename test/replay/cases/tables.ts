@@ -106,6 +106,7 @@ export function withPersons(tables: Tables): Tables {
 		const { description, header, rows, ...table } = await tables(node);
 		const { features, key } = description;
 		const firstValue = key === undefined ? 0 : 1;
+		const personColumn = key === undefined ? "patient" : header[0]!;
 		if (!("columns" in features)) throw new Error(`${description.name} has no named columns.`);
 		const insurer = { name: "insurer", kind: "category", values: INSURERS } as const;
 		const random = seededRandomForTests(node + 100);
@@ -119,10 +120,10 @@ export function withPersons(tables: Tables): Tables {
 			...table,
 			description: {
 				...description,
-				person: key ?? "patient",
+				person: personColumn,
 				features: { ...features, columns: [...features.columns, insurer] },
 			},
-			header: [key ?? "patient", "insurer", ...header.slice(firstValue)],
+			header: [personColumn, "insurer", ...header.slice(firstValue)],
 			rows: Array.from({ length: MAX_VISITS }, (_, visit) =>
 				visits.flatMap((count, person) => (visit < count ? [visitOf(person, visit)] : [])),
 			).flat(),
