@@ -1,9 +1,10 @@
 /** Converts user-supplied rows to model features, and model outputs to predictions. */
+
 import { AlthingError } from "../../crypto/error.ts";
 import {
 	cohortTest,
-	computedCodes,
 	countOutside,
+	featureCodesOf,
 	featureComputation,
 } from "../../src/data/derivation/modelInputs.ts";
 import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
@@ -35,16 +36,7 @@ export function featuresOf(
  */
 export function codesOf(rows: readonly PredictedRow[], description: DatasetSchema): Float64Array {
 	const given = inputCodesOf(rows, description);
-	if (description.derivation === undefined) return given;
-	const computation = featureComputation(description);
-	const { inputs } = computation;
-	const byName = inputs.map(
-		({ name }, at) => [name, Float64Array.from(rows, (_, row) => given[row * inputs.length + at]!)] as const,
-	);
-	const codes = computedCodes(computation, new Map(byName), rows.length);
-	const columns = columnsOf(description.features).map(({ name }) => codes.get(name)!);
-	const count = columns.length;
-	return new Float64Array(rows.length * count).map((_, i) => columns[i % count]![Math.floor(i / count)]!);
+	return description.derivation === undefined ? given : featureCodesOf(description, given, rows.length);
 }
 
 /**

@@ -8,8 +8,7 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { collectRecords } from "../../../src/data/collect.ts";
 import { unlabelled } from "../../../src/data/columnOrder.ts";
-import { computedCodes, featureComputation } from "../../../src/data/derivation/modelInputs.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { featureCodesOf } from "../../../src/data/derivation/modelInputs.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { normalizedKey } from "../../../src/data/keys/keyForms.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
@@ -111,19 +110,8 @@ function scoredSchema(part: DatasetSchema): DatasetSchema {
 
 /** @param inputs read with {@link scoredSchema} */
 function featureCodes(part: DatasetSchema, inputs: Codes): Codes {
-	if (!isEffective(part)) return inputs;
 	const { rows, features } = inputs;
-	const computation = featureComputation(part);
-	const width = computation.inputs.length;
-	const columnAt = (place: number) => new Float64Array(rows).map((_, row) => features[row * width + place]!);
-	const given = new Map(computation.inputs.map(({ name }, place) => [name, columnAt(place)]));
-	const codes = computedCodes(computation, given, rows);
-	const columns = columnsOf(part.features).map(({ name }) => codes.get(name)!);
-	const { length } = columns;
-	return {
-		rows,
-		features: new Float64Array(rows * length).map((_, at) => columns[at % length]![Math.floor(at / length)]!),
-	};
+	return isEffective(part) ? { rows, features: featureCodesOf(part, features, rows) } : inputs;
 }
 
 /**

@@ -1,9 +1,11 @@
 /** Opens and sizes a registered dataset for a schema that may select a cohort. */
+
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
 import { neededFor } from "../../../src/data/split/split.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import { openLocation } from "../sources/openLocation.ts";
+import { registeredSizes } from "./jobRecords.ts";
 import type { RegisteredStream } from "./streamTasks.ts";
 
 /**
@@ -12,7 +14,7 @@ import type { RegisteredStream } from "./streamTasks.ts";
  */
 export function openWithSplit(set: RegisteredStream): Promise<RecordSource> {
 	const { location, description, settings, split: kind, splitKey: key } = set;
-	const { trainingRows, heldOutRows } = set.registered ?? set;
+	const { trainingRows, heldOutRows } = registeredSizes(set);
 	const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION, rows: trainingRows + heldOutRows };
 	return openLocation(location, description, settings, { ...neededFor(kind), split });
 }

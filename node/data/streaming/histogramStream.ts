@@ -2,6 +2,7 @@
  * Computes the histograms of a boosted-tree job over a streamed dataset. One pass draws the samples of
  * several rounds if they fit in memory. Otherwise each round makes its own pass.
  */
+
 import { hasCode } from "../../../crypto/error.ts";
 import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
 import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
@@ -11,7 +12,7 @@ import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.
 import { Examples } from "../../../src/techniques/trees/rounds/examples.ts";
 import { RoundSums } from "../../../src/techniques/trees/rounds/roundSums.ts";
 import { decodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
-import { type JobRecords, passOfJob, personsOf } from "./jobRecords.ts";
+import { type JobRecords, passOfJob, personsOf, registeredSizes } from "./jobRecords.ts";
 import { personsOfJob } from "./personPass.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 
@@ -86,9 +87,7 @@ function plannedRounds(job: JobRecords, { spec, encoder, person }: Table): Plann
 	} as const;
 	const here = {
 		features: encoder.width,
-		trainingRows: person
-			? personsOf(job.records).training
-			: (job.records.registered ?? job.records).trainingRows,
+		trainingRows: person ? personsOf(job.records).training : registeredSizes(job.records).trainingRows,
 		memoryMiB: job.batchMemoryMiB,
 	};
 	try {

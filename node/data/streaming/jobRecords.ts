@@ -8,17 +8,16 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { SplitKind } from "../../../src/data/split/split.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 
+type Sizes = Pick<StreamedRecords, "trainingRows" | "heldOutRows">;
+
 export interface StreamedRecords {
 	readonly description: DatasetSchema;
 	readonly splitKey: Uint8Array;
 	readonly split: SplitKind;
 	readonly trainingRows: number;
 	readonly heldOutRows: number;
-	/**
-	 * The sizes of the whole dataset, if the counts above are a cohort's. Plan passes by these, so that the rhythm of
-	 * the rounds does not show the cohort's size.
-	 */
-	readonly registered?: { readonly trainingRows: number; readonly heldOutRows: number };
+	/** The sizes of the whole dataset, if the counts above are a cohort's. */
+	readonly registered?: Sizes;
 	/** Present if the schema names a person. */
 	readonly persons?: PersonCounts | undefined;
 	/** See {@link PassRequest.float32Codes}. */
@@ -34,6 +33,14 @@ export interface JobRecords {
 	readonly scratchFolder?: string | undefined;
 	/** Ends every pass. */
 	readonly signal: AbortSignal;
+}
+
+/**
+ * Returns the sizes of the whole dataset. Passes are planned by these, so that the timing of the rounds does not reveal
+ * the size of a cohort.
+ */
+export function registeredSizes(records: StreamedRecords): Sizes {
+	return records.registered ?? records;
 }
 
 /** @throws AlthingError `data.no_person` */

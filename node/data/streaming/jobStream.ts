@@ -31,7 +31,7 @@ import {
 import { evaluatesCurve } from "../../../src/techniques/training/plan/plan.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
-import { type JobRecords, passOfJob, personsOf } from "./jobRecords.ts";
+import { type JobRecords, passOfJob, personsOf, registeredSizes } from "./jobRecords.ts";
 import { PersonEvaluation } from "./personEvaluation.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 
@@ -74,7 +74,7 @@ export class JobStream {
 		this.#trainingRows = this.#byPerson ? personsOf(records).training : records.trainingRows;
 		const here = {
 			features: inputCount(records.description),
-			trainingRows: this.#byPerson ? this.#trainingRows : (records.registered ?? records).trainingRows,
+			trainingRows: this.#byPerson ? this.#trainingRows : registeredSizes(records).trainingRows,
 			memoryMiB: batchMemoryMiB,
 		};
 		this.#roundsAPass = roundsAPass(work, { ...here, rounds: spec.training.rounds });
@@ -260,7 +260,7 @@ export class JobStream {
 		const { records, batchMemoryMiB } = this.#options;
 		const { heldOutRows } = records;
 		const width = inputCount(records.description);
-		if ((records.registered ?? records).heldOutRows * 4 * (width + 1) > (batchMemoryMiB * 2 ** 20) / 4)
+		if (registeredSizes(records).heldOutRows * 4 * (width + 1) > (batchMemoryMiB * 2 ** 20) / 4)
 			return undefined;
 		const features = new Float32Array(heldOutRows * width);
 		const labels = new Float32Array(heldOutRows);

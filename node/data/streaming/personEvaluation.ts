@@ -1,11 +1,12 @@
 /** Evaluates a model on a streamed test set in which each person counts once, with the means over their rows. */
-import { everyPersonRow, type PersonRows, personKey } from "../../../src/data/batches/personRows.ts";
+
+import { everyPersonRow, type PersonRows } from "../../../src/data/batches/personRows.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { personAt } from "../../../src/data/persons/personHash.ts";
+import { personAt, personKey } from "../../../src/data/persons/personHash.ts";
 import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
 import { takeRows } from "../../../src/learning/batch.ts";
 import type { EngineTrainer, Evaluation } from "../../../src/learning/trainer.ts";
-import { type JobRecords, passOfJob, personsOf } from "./jobRecords.ts";
+import { type JobRecords, passOfJob, personsOf, registeredSizes } from "./jobRecords.ts";
 
 /** The cached rows and the persons' sums each get this fraction of the batch memory. */
 const MEMORY_SHARE = 1 / 8;
@@ -30,11 +31,8 @@ export class PersonEvaluation {
 		this.#shards = Math.ceil(
 			personsOf(records).heldOut / Math.min(MAX_PERSONS_AT_ONCE, roomBytes / PERSON_BYTES),
 		);
-		this.#fitsCache =
-			(records.registered ?? records).heldOutRows *
-				4 *
-				(inputCount(records.description) + 1 + PERSON_WORDS) <=
-			roomBytes;
+		const rowBytes = 4 * (inputCount(records.description) + 1 + PERSON_WORDS);
+		this.#fitsCache = registeredSizes(records).heldOutRows * rowBytes <= roomBytes;
 	}
 
 	/** @throws AlthingError `data.*`, `learning.*` */

@@ -5,13 +5,14 @@
  * that is drawn for this pass. Each step keeps its own uniform sample of each chosen person's rows (reservoir sampling,
  * Vitter 1985). Memory is therefore bounded by the chosen persons and `rowsPerPerson`, however many rows they have.
  */
+
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { drawIndices } from "../persons/drawRows.ts";
-import { personAt } from "../persons/personHash.ts";
+import { personAt, personKey } from "../persons/personHash.ts";
 import { PERSON_WORDS } from "../persons/personIds.ts";
 import { GeometricSkips } from "./geometricSkips.ts";
-import { type PersonRows, personKey } from "./personRows.ts";
+import type { PersonRows } from "./personRows.ts";
 import { PlannedBatches } from "./plannedBatches.ts";
 import type { PassRequest } from "./streamedPass.ts";
 

@@ -43,9 +43,3 @@ export function everyPersonRow(
 		},
 	};
 }
-
-/** Returns a person's hash as a key for a Map. */
-export function personKey(person: Uint32Array): string {
-	const [a = 0, b = 0, c = 0, d = 0] = person;
-	return String.fromCharCode(a, a >>> 16, b, b >>> 16, c, c >>> 16, d, d >>> 16);
-}

@@ -8,7 +8,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import { chunksUntil } from "../cancellation.ts";
 import type { ColumnChunk, RecordSource, RowSides } from "../columns.ts";
-import { personAt } from "../persons/personHash.ts";
+import { personAt, personKey } from "../persons/personHash.ts";
 import type { EffectiveSchema, RegisteredSchema } from "../schema.ts";
 import { onePattern } from "../split/rowHashes.ts";
 import { changed, type Split, splitterOf } from "../split/split.ts";
@@ -84,7 +84,7 @@ export async function hasTrainingUnits(
 		for (let row = 0; row < chunk.rows && rows + persons.size < minimum; row++) {
 			if (chunk.sides!.heldOut[row] === 1) continue;
 			if (chunk.persons === undefined) rows++;
-			else persons.add(personAt(chunk, row).join());
+			else persons.add(personKey(personAt(chunk, row)));
 		}
 	return rows + persons.size >= minimum;
 }

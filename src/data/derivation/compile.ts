@@ -1,11 +1,12 @@
 /** Checks a derivation's expressions against the registered schema. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { checkExpression } from "../expressions/check.ts";
 import type { Expression, ValueType } from "../expressions/expression.ts";
 import { ListedValues } from "../expressions/limits.ts";
 import { MAX_DERIVATION_LENGTH } from "../features/derivationKeys.ts";
 import { columnsOf, type FeatureColumn } from "../features/featureColumns.ts";
-import { keyColumnsOf } from "../features/keyColumns.ts";
+import { idColumnsOf } from "../features/keyColumns.ts";
 import { caseless, normalText } from "../features/text.ts";
 import type { Derivation, RegisteredSchema } from "../schema.ts";
 
@@ -49,11 +50,7 @@ export function compileDerivation({ from, where, columns }: Derivation): Compile
 			`all expressions together have ${length} characters, and the limit is ${MAX_DERIVATION_LENGTH}. Use fewer or shorter ones.`,
 		);
 	const types = registeredTypes(from);
-	const hidden = [
-		...keyColumnsOf(from),
-		...(from.person === undefined ? [] : [from.person]),
-		...(from.ignore ?? []),
-	];
+	const hidden = [...idColumnsOf(from), ...(from.ignore ?? [])];
 	const taken = new Set([...types.keys(), ...hidden].map(caseless));
 	const derived = new Map<string, Expression>();
 	const listed = new ListedValues();

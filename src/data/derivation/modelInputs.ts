@@ -45,13 +45,19 @@ export function isComputed({ inputs, derived }: Computation): boolean {
 }
 
 /**
- * Returns the codes of the inputs and the derived columns by name, as training sees them.
- * @param codes `rows` codes for each input
+ * Returns the codes of a model's features, derived ones included, as training sees them.
+ * @param given row-major [rows, inputs] codes of the inputs of {@link featureComputation}
+ * @returns row-major [rows, features]
  */
-export function computedCodes(computation: Computation, codes: Codes, rows: number): Codes {
-	const values = evaluated(computation, codes, rows);
-	for (const [name] of computation.derived) values.set(name, values.get(name)!.map(saturated));
-	return values;
+export function featureCodesOf(schema: ModelSchema, given: ArrayLike<number>, rows: number): Float64Array {
+	const computation = featureComputation(schema);
+	const { inputs, derived } = computation;
+	const columnAt = (at: number) => new Float64Array(rows).map((_, row) => given[row * inputs.length + at]!);
+	const values = evaluated(computation, new Map(inputs.map(({ name }, at) => [name, columnAt(at)])), rows);
+	for (const [name] of derived) values.set(name, values.get(name)!.map(saturated));
+	const columns = columnsOf(schema.features).map(({ name }) => values.get(name)!);
+	const { length } = columns;
+	return new Float64Array(rows * length).map((_, at) => columns[at % length]![Math.floor(at / length)]!);
 }
 
 /**

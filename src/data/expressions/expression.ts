@@ -54,8 +54,3 @@ export interface Expression {
 	/** The tree, operands first, with equal subtrees stored once. The last step is the result. */
 	readonly steps: readonly Step[];
 }
-
-/** Returns the text that approvers read. */
-export function expressionText(expression: Expression): string {
-	return expression.text;
-}

@@ -31,12 +31,12 @@ export function tooLarge(limit: number, what: string, position?: number): Althin
 
 /** Counts passes over category lists, which take most of the time of a check. */
 export class ListedValues {
-	private counted = 0;
+	#counted = 0;
 
 	/** @throws AlthingError `expression.too_large` */
 	count(values: number): void {
-		this.counted += values;
-		if (this.counted <= MAX_LISTED_VALUES) return;
+		this.#counted += values;
+		if (this.#counted <= MAX_LISTED_VALUES) return;
 		throw new AlthingError(
 			"expression.too_large",
 			`The expressions pass the limit of ${MAX_LISTED_VALUES} listed category values, counted at each use. Use long lists less often, for example with \`in\` in place of \`or\`.`,

@@ -7,31 +7,31 @@ export type Term = { readonly at: number } | number | null;
 
 /** Equal steps are stored once, so that a form that repeats an operand cannot double the work per level. */
 export class StepList {
-	private readonly steps: Step[] = [];
-	private readonly positions = new Map<string, number>();
-	private readonly listed: ListedValues;
+	readonly #steps: Step[] = [];
+	readonly #positions = new Map<string, number>();
+	readonly #listed: ListedValues;
 
 	constructor(listed: ListedValues) {
-		this.listed = listed;
+		this.#listed = listed;
 	}
 
 	/** Counts a pass over a category's list toward the limit. */
 	countListed(values: number): void {
-		this.listed.count(values);
+		this.#listed.count(values);
 	}
 
 	column(name: string): Term {
-		return { at: this.add({ op: "column", name }) };
+		return { at: this.#add({ op: "column", name }) };
 	}
 
 	/** @param table the result for an unlisted value, then for each listed one */
 	lookup(category: Term, table: readonly (number | null)[]): Term {
 		this.countListed(table.length - 1);
-		return { at: this.add({ op: "lookup", args: [this.positionOf(category)], table }) };
+		return { at: this.#add({ op: "lookup", args: [this.#positionOf(category)], table }) };
 	}
 
 	apply(op: Operator, ...args: Term[]): Term {
-		return { at: this.add({ op, args: args.map((arg) => this.positionOf(arg)) }) };
+		return { at: this.#add({ op, args: args.map((arg) => this.#positionOf(arg)) }) };
 	}
 
 	not(condition: Term): Term {
@@ -68,31 +68,31 @@ export class StepList {
 
 	/** Returns the steps that `result` needs, renumbered, with `result` last. */
 	finish(result: Term): Step[] {
-		const last = this.positionOf(result);
+		const last = this.#positionOf(result);
 		const needed = new Set([last]);
 		for (let at = last; at >= 0; at--) {
-			const step = this.steps[at]!;
+			const step = this.#steps[at]!;
 			if (needed.has(at) && "args" in step) for (const arg of step.args) needed.add(arg);
 		}
 		const kept = [...needed].sort((a, b) => a - b);
 		const moved = new Map(kept.map((from, to) => [from, to]));
 		return kept.map((at) => {
-			const step = this.steps[at]!;
+			const step = this.#steps[at]!;
 			if (step.op === "lookup") return { ...step, args: [moved.get(step.args[0])!] };
 			return "args" in step ? { ...step, args: step.args.map((arg) => moved.get(arg)!) } : step;
 		});
 	}
 
-	private positionOf(term: Term): number {
-		return term === null || typeof term === "number" ? this.add({ op: "constant", value: term }) : term.at;
+	#positionOf(term: Term): number {
+		return term === null || typeof term === "number" ? this.#add({ op: "constant", value: term }) : term.at;
 	}
 
-	private add(step: Step): number {
+	#add(step: Step): number {
 		const key = JSON.stringify(step);
-		const known = this.positions.get(key);
+		const known = this.#positions.get(key);
 		if (known !== undefined) return known;
-		if (this.steps.length === MAX_STEPS) throw tooLarge(MAX_STEPS, "operations per row");
-		this.positions.set(key, this.steps.length);
-		return this.steps.push(step) - 1;
+		if (this.#steps.length === MAX_STEPS) throw tooLarge(MAX_STEPS, "operations per row");
+		this.#positions.set(key, this.#steps.length);
+		return this.#steps.push(step) - 1;
 	}
 }

@@ -20,6 +20,12 @@ export function personAt({ persons }: Pick<ColumnChunk, "persons">, row: number)
 	return persons.subarray(row * PERSON_WORDS, (row + 1) * PERSON_WORDS);
 }
 
+/** Returns a person's hash as a key for a Map. */
+export function personKey(person: Uint32Array): string {
+	const [a = 0, b = 0, c = 0, d = 0] = person;
+	return String.fromCharCode(a, a >>> 16, b, b >>> 16, c, c >>> 16, d, d >>> 16);
+}
+
 /** @param domain separates the uses of one key */
 export function personHash(domain: string, key: Uint8Array): PersonHash {
 	const hash = new SipHash(hashFields(domain, key).subarray(0, 16));
