@@ -32,10 +32,13 @@ methods_of <- function(call) {
       approve = function(member) call("keys.approve", list(member = member))
     ),
     data = list(
-      add = function(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL) call("data.add", list(name = name, path = path, description = description, stream = stream, table = table, credentials = credentials, decimal = decimal, capacity = capacity, safeHarbor = safeHarbor, accept = accept, budgetOf = budgetOf, reason = reason, sheet = sheet, dateFormat = dateFormat, missingValues = missingValues, formats = as_object(formats))),
+      add = function(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, mapping = NULL) call("data.add", list(name = name, path = path, description = description, stream = stream, table = table, credentials = credentials, decimal = decimal, capacity = capacity, safeHarbor = safeHarbor, accept = accept, budgetOf = budgetOf, reason = reason, sheet = sheet, dateFormat = dateFormat, missingValues = missingValues, formats = as_object(formats), mapping = as_object(mapping))),
       list = function() call("data.list", list()),
       show = function(name) call("data.show", list(name = name)),
-      remove = function(name) call("data.remove", list(name = name))
+      remove = function(name) call("data.remove", list(name = name)),
+      publish = function(name, accept = NULL) call("data.publish", list(name = name, accept = accept)),
+      unpublish = function(name) call("data.unpublish", list(name = name)),
+      offers = function(name = NULL) call("data.offers", list(name = name))
     ),
     job = list(
       submit = function(spec) call("job.submit", list(spec = as_object(spec))),
@@ -58,8 +61,8 @@ methods_of <- function(call) {
       import = function(path) call("model.import", list(path = path)),
       export = function(job, format, personal = NULL) call("model.export", list(job = job, format = format, personal = personal)),
       predict = function(job, rows, personal = NULL) call("model.predict", list(job = job, rows = as_array(rows), personal = personal)),
-      evaluate = function(job, dataset = NULL, by = NULL, against = NULL, personal = NULL) call("model.evaluate", list(job = job, dataset = dataset, by = by, against = against, personal = personal)),
-      proposeEvaluation = function(job, epsilon, delta, dataset = NULL, by = NULL, against = NULL, sites = NULL, maximumRecordsPerSite = NULL) call("model.proposeEvaluation", list(job = job, epsilon = epsilon, delta = delta, dataset = dataset, by = by, against = against, sites = sites, maximumRecordsPerSite = maximumRecordsPerSite))
+      evaluate = function(job, dataset = NULL, by = NULL, where = NULL, against = NULL, personal = NULL) call("model.evaluate", list(job = job, dataset = dataset, by = by, where = where, against = against, personal = personal)),
+      proposeEvaluation = function(job, epsilon, delta, dataset = NULL, by = NULL, where = NULL, against = NULL, unit = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, sites = NULL, maximumRecordsPerSite = NULL) call("model.proposeEvaluation", list(job = job, epsilon = epsilon, delta = delta, dataset = dataset, by = by, where = where, against = against, unit = unit, rowsPerPerson = rowsPerPerson, sitesPerPerson = sitesPerPerson, sites = sites, maximumRecordsPerSite = maximumRecordsPerSite))
     ),
     mlflow = list(
       status = function() call("mlflow.status", list()),
@@ -86,12 +89,12 @@ methods_of <- function(call) {
       forecast = function(request) call("inbox.forecast", list(request = request))
     ),
     query = list(
-      ask = function(dataset, query) call("query.ask", list(dataset = dataset, query = as_object(query))),
-      release = function(dataset, release) call("query.release", list(dataset = dataset, release = as_object(release)))
+      ask = function(dataset, query, where = NULL, derive = NULL) call("query.ask", list(dataset = dataset, query = as_object(query), where = where, derive = as_array(derive))),
+      release = function(dataset, release, where = NULL, derive = NULL) call("query.release", list(dataset = dataset, release = as_object(release), where = where, derive = as_array(derive)))
     ),
     train = list(
       open = function(dataset, file = NULL) call("train.open", list(dataset = dataset, file = as_object(file))),
-      check = function(dataset, spec, stream = NULL, measurement = NULL, queryEpsilon = NULL) call("train.check", list(dataset = dataset, spec = as_object(spec), stream = stream, measurement = as_object(measurement), queryEpsilon = queryEpsilon)),
+      check = function(dataset, spec, stream = NULL, measurement = NULL, queryEpsilon = NULL, medianEpsilon = NULL) call("train.check", list(dataset = dataset, spec = as_object(spec), stream = stream, measurement = as_object(measurement), queryEpsilon = queryEpsilon, medianEpsilon = medianEpsilon)),
       charge = function(dataset, measurement) call("train.charge", list(dataset = dataset, measurement = as_object(measurement)))
     ),
     budget = list(
@@ -125,11 +128,11 @@ methods_of <- function(call) {
       verify = function() call("audit.verify", list())
     ),
     privacy = list(
-      plan = function(epsilon, delta, phases, strategy = NULL, ratio = NULL) call("privacy.plan", list(epsilon = epsilon, delta = delta, phases = as_array(phases), strategy = strategy, ratio = ratio)),
-      cost = function(dataset, samplingProbability, noiseMultiplier, rounds) call("privacy.cost", list(dataset = dataset, samplingProbability = samplingProbability, noiseMultiplier = noiseMultiplier, rounds = rounds)),
+      plan = function(epsilon, delta, phases, sitesPerPerson = NULL, strategy = NULL, ratio = NULL) call("privacy.plan", list(epsilon = epsilon, delta = delta, phases = as_array(phases), sitesPerPerson = sitesPerPerson, strategy = strategy, ratio = ratio)),
+      cost = function(dataset, samplingProbability, noiseMultiplier, rounds, sitesPerPerson = NULL) call("privacy.cost", list(dataset = dataset, samplingProbability = samplingProbability, noiseMultiplier = noiseMultiplier, rounds = rounds, sitesPerPerson = sitesPerPerson)),
       forecast = function(dataset, windowDays = NULL) call("privacy.forecast", list(dataset = dataset, windowDays = windowDays)),
       exhaustion = function(windowDays = NULL) call("privacy.exhaustion", list(windowDays = windowDays)),
-      optimize = function(epsilon, delta, records, parameters, utilityLimit = NULL, clipping = NULL, largestWork = NULL, samplingProbabilities = NULL, rounds = NULL, frontier = NULL) call("privacy.optimize", list(epsilon = epsilon, delta = delta, records = records, parameters = parameters, utilityLimit = utilityLimit, clipping = as_array(clipping), largestWork = largestWork, samplingProbabilities = as_array(samplingProbabilities), rounds = as_array(rounds), frontier = as_array(frontier))),
+      optimize = function(epsilon, delta, records, parameters, sitesPerPerson = NULL, utilityLimit = NULL, clipping = NULL, largestWork = NULL, samplingProbabilities = NULL, rounds = NULL, frontier = NULL) call("privacy.optimize", list(epsilon = epsilon, delta = delta, records = records, parameters = parameters, sitesPerPerson = sitesPerPerson, utilityLimit = utilityLimit, clipping = as_array(clipping), largestWork = largestWork, samplingProbabilities = as_array(samplingProbabilities), rounds = as_array(rounds), frontier = as_array(frontier))),
       audit = function(dataset, spec, attacker = NULL, canaries = NULL, rounds = NULL, participants = NULL, corruption = NULL, significance = NULL) call("privacy.audit", list(dataset = dataset, spec = as_object(spec), attacker = attacker, canaries = canaries, rounds = rounds, participants = participants, corruption = corruption, significance = significance))
     ),
     compliance = list(

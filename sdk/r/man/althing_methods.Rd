@@ -92,7 +92,7 @@ error of the class that is named here.
 }}
 \section{data}{
 \describe{
-  \item{\code{node$data$add(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL)}}{Register a dataset, with a schema from the catalog or an inline schema.
+  \item{\code{node$data$add(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, mapping = NULL)}}{Register a dataset, with a schema from the catalog or an inline schema.
     \code{name}: text.
     \code{path}: text.
     \code{description}: text or named list.
@@ -109,8 +109,9 @@ error of the class that is named here.
     \code{dateFormat}: text.
     \code{missingValues}: several: any value or any value.
     \code{formats}: named list.
+    \code{mapping}: named list.
     Roles: admin.
-    Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}.}
+    Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}.}
   \item{\code{node$data$list()}}{List this organization's datasets.
     Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$data$show(name)}}{Show a dataset's columns, its size and the jobs that use it.
@@ -120,6 +121,19 @@ error of the class that is named here.
   \item{\code{node$data$remove(name)}}{Unregister a dataset; the file and the record of its spent budget are kept.
     \code{name}: text.
     Roles: admin.
+    Errors: \code{data.not_found}.}
+  \item{\code{node$data$publish(name, accept = NULL)}}{Publish a dataset's name and public schema to the current and future members of the federation.
+    \code{name}: text.
+    \code{accept}: TRUE or FALSE.
+    Roles: admin, privacy_officer.
+    Errors: \code{data.not_found}, \code{federation.not_member}, \code{offers.measured_schema}, \code{offers.past_limit}.}
+  \item{\code{node$data$unpublish(name)}}{Withdraw a published schema; members may have kept a copy.
+    \code{name}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{data.not_found}.}
+  \item{\code{node$data$offers(name = NULL)}}{List this organization's datasets and those that members publish, and where their schemas differ.
+    \code{name}: text.
+    Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{data.not_found}.}
 }}
 \section{job}{
@@ -207,25 +221,30 @@ error of the class that is named here.
     \code{personal}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.bad_input}, \code{model.not_finite}, \code{model.no_personal}, \code{model.clustered}.}
-  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, against = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set; the metrics are exact and nothing is charged.
+  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set; the metrics are exact and nothing is charged.
     \code{job}: text.
     \code{dataset}: text.
     \code{by}: text or named list.
+    \code{where}: text.
     \code{against}: text.
     \code{personal}: TRUE or FALSE.
     Roles: admin, privacy_officer, auditor.
-    Errors: \code{model.not_found}, \code{model.clustered}, \code{data.not_found}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}.}
-  \item{\code{node$model$proposeEvaluation(job, epsilon, delta, dataset = NULL, by = NULL, against = NULL, sites = NULL, maximumRecordsPerSite = NULL)}}{Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
+    Errors: \code{model.not_found}, \code{model.clustered}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}.}
+  \item{\code{node$model$proposeEvaluation(job, epsilon, delta, dataset = NULL, by = NULL, where = NULL, against = NULL, unit = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, sites = NULL, maximumRecordsPerSite = NULL)}}{Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
     \code{job}: text.
     \code{epsilon}: number.
     \code{delta}: number.
     \code{dataset}: text.
     \code{by}: text or named list.
+    \code{where}: text.
     \code{against}: text.
+    \code{unit}: "record", "person".
+    \code{rowsPerPerson}: whole number.
+    \code{sitesPerPerson}: whole number.
     \code{sites}: TRUE or FALSE.
     \code{maximumRecordsPerSite}: whole number.
     Roles: admin, data_scientist.
-    Errors: \code{model.not_found}, \code{model.clustered}, \code{data.not_found}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{evaluation.not_released}, \code{job.invalid}, \code{federation.none}.}
+    Errors: \code{model.not_found}, \code{model.clustered}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{evaluation.not_released}, \code{job.invalid}, \code{federation.none}.}
 }}
 \section{mlflow}{
 \describe{
@@ -300,16 +319,20 @@ error of the class that is named here.
 }}
 \section{query}{
 \describe{
-  \item{\code{node$query$ask(dataset, query)}}{Run a differentially private query on a local dataset, and charge its budget.
+  \item{\code{node$query$ask(dataset, query, where = NULL, derive = NULL)}}{Run a differentially private query on a local dataset, and charge its budget.
     \code{dataset}: text.
     \code{query}: named list.
+    \code{where}: text.
+    \code{derive}: several: named list.
     Roles: admin, data_scientist.
-    Errors: \code{data.not_found}, \code{query.invalid}, \code{query.unknown_column}, \code{query.not_numeric}, \code{query.not_categorical}, \code{query.delta_too_small}, \code{policy.epsilon}, \code{policy.many_records}, \code{budget.exceeded}.}
-  \item{\code{node$query$release(dataset, release)}}{Answer several queries on a local dataset with the exponential mechanism.
+    Errors: \code{data.not_found}, \code{query.invalid}, \code{query.unknown_column}, \code{query.not_numeric}, \code{query.not_categorical}, \code{query.delta_too_small}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{policy.epsilon}, \code{policy.many_records}, \code{budget.exceeded}, \code{budget.unit}, \code{policy.unit}.}
+  \item{\code{node$query$release(dataset, release, where = NULL, derive = NULL)}}{Answer several queries on a local dataset with the exponential mechanism.
     \code{dataset}: text.
     \code{release}: named list.
+    \code{where}: text.
+    \code{derive}: several: named list.
     Roles: admin, data_scientist.
-    Errors: \code{data.not_found}, \code{query.invalid}, \code{query.unknown_column}, \code{query.not_numeric}, \code{query.not_categorical}, \code{query.bad_domain}, \code{policy.epsilon}, \code{budget.exceeded}.}
+    Errors: \code{data.not_found}, \code{query.invalid}, \code{query.unknown_column}, \code{query.not_numeric}, \code{query.not_categorical}, \code{query.bad_domain}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{policy.epsilon}, \code{budget.exceeded}, \code{budget.unit}, \code{policy.unit}.}
 }}
 \section{train}{
 \describe{
@@ -317,20 +340,21 @@ error of the class that is named here.
     \code{dataset}: text.
     \code{file}: named list.
     Roles: admin.
-    Errors: \code{data.exists}, \code{data.not_found}, \code{data.changed}, \code{data.unreadable}.}
-  \item{\code{node$train$check(dataset, spec, stream = NULL, measurement = NULL, queryEpsilon = NULL)}}{Check a single-organization job, and the releases before it, against the policy and budget; nothing is spent.
+    Errors: \code{data.exists}, \code{data.not_found}, \code{data.changed}, \code{data.unreadable}, \code{data.missing_person}, \code{data.needs_stream}.}
+  \item{\code{node$train$check(dataset, spec, stream = NULL, measurement = NULL, queryEpsilon = NULL, medianEpsilon = NULL)}}{Check a single-organization job, and the releases before it, against the policy and budget; nothing is spent.
     \code{dataset}: text.
     \code{spec}: named list.
     \code{stream}: TRUE or FALSE.
     \code{measurement}: named list.
     \code{queryEpsilon}: number.
+    \code{medianEpsilon}: number.
     Roles: admin.
-    Errors: \code{data.not_found}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{policy.memory}, \code{budget.exceeded}.}
+    Errors: \code{data.not_found}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{policy.memory}, \code{budget.exceeded}, \code{budget.unit}, \code{policy.unit}.}
   \item{\code{node$train$charge(dataset, measurement)}}{Charge the measurement of a file's schema to the budget of its records.
     \code{dataset}: text.
     \code{measurement}: named list.
     Roles: admin.
-    Errors: \code{data.not_found}, \code{data.changed}, \code{budget.exceeded}.}
+    Errors: \code{data.not_found}, \code{data.changed}, \code{budget.exceeded}, \code{budget.unit}, \code{policy.unit}.}
 }}
 \section{budget}{
 \describe{
@@ -470,19 +494,21 @@ error of the class that is named here.
 }}
 \section{privacy}{
 \describe{
-  \item{\code{node$privacy$plan(epsilon, delta, phases, strategy = NULL, ratio = NULL)}}{Allocate epsilon and delta across phases or rounds, and report the composed total.
+  \item{\code{node$privacy$plan(epsilon, delta, phases, sitesPerPerson = NULL, strategy = NULL, ratio = NULL)}}{Allocate epsilon and delta across phases or rounds, and report the composed total.
     \code{epsilon}: number.
     \code{delta}: number.
     \code{phases}: several: named list.
+    \code{sitesPerPerson}: whole number.
     \code{strategy}: "uniform", "increasing", "decreasing", "geometric", "sensitivity_proportional", "optimal".
     \code{ratio}: number.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{privacy.bad_plan}, \code{privacy.unreachable_target}.}
-  \item{\code{node$privacy$cost(dataset, samplingProbability, noiseMultiplier, rounds)}}{Estimate what training rounds would cost a dataset's budget, and how many still fit; nothing is charged.
+  \item{\code{node$privacy$cost(dataset, samplingProbability, noiseMultiplier, rounds, sitesPerPerson = NULL)}}{Estimate what training rounds would cost a dataset's budget, and how many still fit; nothing is charged.
     \code{dataset}: text.
     \code{samplingProbability}: number.
     \code{noiseMultiplier}: number.
     \code{rounds}: whole number.
+    \code{sitesPerPerson}: whole number.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{data.not_found}.}
   \item{\code{node$privacy$forecast(dataset, windowDays = NULL)}}{Forecast when a dataset's budget will run out at the recent rate of charges.
@@ -493,11 +519,12 @@ error of the class that is named here.
   \item{\code{node$privacy$exhaustion(windowDays = NULL)}}{Forecast when each dataset will reach its own limit or that of a parent account.
     \code{windowDays}: number.
     Roles: admin, data_scientist, privacy_officer, auditor.}
-  \item{\code{node$privacy$optimize(epsilon, delta, records, parameters, utilityLimit = NULL, clipping = NULL, largestWork = NULL, samplingProbabilities = NULL, rounds = NULL, frontier = NULL)}}{Find the sampling rate, rounds and noise that preserve the most signal within a privacy target, and the margin to a utility limit.
+  \item{\code{node$privacy$optimize(epsilon, delta, records, parameters, sitesPerPerson = NULL, utilityLimit = NULL, clipping = NULL, largestWork = NULL, samplingProbabilities = NULL, rounds = NULL, frontier = NULL)}}{Find the sampling rate, rounds and noise that preserve the most signal within a privacy target, and the margin to a utility limit.
     \code{epsilon}: number.
     \code{delta}: number.
     \code{records}: whole number.
     \code{parameters}: whole number.
+    \code{sitesPerPerson}: whole number.
     \code{utilityLimit}: number.
     \code{clipping}: several: named list.
     \code{largestWork}: number.
@@ -663,7 +690,7 @@ error of the class that is named here.
     \code{spec}: named list.
     \code{tuning}: named list.
     Roles: admin, data_scientist.
-    Errors: \code{job.invalid}, \code{tuning.unsupported}, \code{tuning.unreachable_target}, \code{data.not_found}, \code{budget.exceeded}.}
+    Errors: \code{job.invalid}, \code{tuning.unsupported}, \code{tuning.unreachable_target}, \code{data.not_found}, \code{budget.exceeded}, \code{budget.unit}, \code{policy.unit}.}
   \item{\code{node$tuning$show(tuning)}}{Show the state of a tuning run and the settings that it chose.
     \code{tuning}: text.
     Roles: admin, data_scientist.

@@ -308,9 +308,16 @@ class DatasetDetailSummaryColumns(TypedDict):
     where: NotRequired[DatasetDetailSummaryColumnsWhere]
 
 
+class DatasetDetailSummaryPersons(TypedDict):
+    count: int
+    medianRows: int
+    maxRows: int
+
+
 class DatasetDetailSummary(TypedDict):
     rows: int
     columns: List[DatasetDetailSummaryColumns]
+    persons: NotRequired[DatasetDetailSummaryPersons]
     unseenClasses: List[str]
 
 
@@ -320,6 +327,8 @@ class DatasetDetail(TypedDict):
     description: str
     rows: int
     heldOutRows: int
+    persons: NotRequired[int]
+    heldOutPersons: NotRequired[int]
     features: int
     classes: NotRequired[int]
     sheet: NotRequired[str]
@@ -332,6 +341,8 @@ class DatasetDetail(TypedDict):
     jobs: List[str]
     stated: NotRequired[DatasetDetailStated]
     formats: NotRequired[List[DatasetDetailFormats]]
+    mapped: NotRequired[bool]
+    mapping: NotRequired[dict[str, Any]]
     warnings: NotRequired[List[str]]
     summary: NotRequired[DatasetDetailSummary]
 
@@ -342,6 +353,8 @@ class Dataset(TypedDict):
     description: str
     rows: int
     heldOutRows: int
+    persons: NotRequired[int]
+    heldOutPersons: NotRequired[int]
     features: int
     classes: NotRequired[int]
     sheet: NotRequired[str]
@@ -356,6 +369,59 @@ class DataListResult(TypedDict):
 
 class DataRemoveResult(TypedDict):
     pass
+
+
+class DataPublishResult(TypedDict):
+    name: str
+    schema: dict[str, Any]
+
+
+class DataOffersResultMembers(TypedDict):
+    peer: str
+    organization: str
+    self: bool
+    known: bool
+    connected: bool
+
+
+class DataOffersResultDatasetsReference(TypedDict):
+    peer: str
+    organization: str
+    self: bool
+
+
+class DataOffersResultDatasetsParts(TypedDict):
+    part: str
+    value: str
+
+
+class DataOffersResultDatasetsHoldersDifferences(TypedDict):
+    part: str
+    expected: NotRequired[str]
+    found: NotRequired[str]
+
+
+class DataOffersResultDatasetsHolders(TypedDict):
+    peer: str
+    organization: str
+    self: bool
+    published: bool
+    warning: NotRequired[str]
+    unit: Literal["record", "person"]
+    differences: List[DataOffersResultDatasetsHoldersDifferences]
+    schema: NotRequired[dict[str, Any]]
+
+
+class DataOffersResultDatasets(TypedDict):
+    name: str
+    reference: DataOffersResultDatasetsReference
+    parts: NotRequired[List[DataOffersResultDatasetsParts]]
+    holders: List[DataOffersResultDatasetsHolders]
+
+
+class DataOffersResult(TypedDict):
+    members: List[DataOffersResultMembers]
+    datasets: List[DataOffersResultDatasets]
 
 
 class JobSubmitResultDisclosureItems(TypedDict):
@@ -402,15 +468,39 @@ class JobCheckResultProblems(TypedDict):
     line: NotRequired[int]
 
 
+class JobCheckResultSchemasMembers(TypedDict):
+    peer: str
+    organization: str
+    self: bool
+    fit: Literal["matches", "differs", "unpublished", "unknown", "not_needed"]
+    message: str
+    differences: NotRequired[List[DataOffersResultDatasetsHoldersDifferences]]
+
+
+class JobCheckResultSchemas(TypedDict):
+    members: List[JobCheckResultSchemasMembers]
+    needed: int
+    enough: Literal["yes", "no", "unknown"]
+    summary: str
+
+
 class JobCheckResultCostPromise(TypedDict):
     epsilon: float
     delta: float
+    unit: NotRequired[Literal["record", "person", "organization"]]
+    sitesPerPerson: NotRequired[int]
+
+
+class JobCheckResultCostDerivation(TypedDict):
+    label: str
+    value: str
 
 
 class JobCheckResultCostBudget(TypedDict):
     epsilonBefore: float
     epsilonAfter: float
     epsilonLimit: float
+    unit: NotRequired[Literal["record", "person", "mixed"]]
     delta: float
 
 
@@ -421,6 +511,7 @@ class JobCheckResultCost(TypedDict):
     messageBytes: float
     promise: NotRequired[JobCheckResultCostPromise]
     disclosure: NotRequired[JobSubmitResultDisclosure]
+    derivation: NotRequired[List[JobCheckResultCostDerivation]]
     budget: NotRequired[JobCheckResultCostBudget]
 
 
@@ -428,6 +519,7 @@ class JobCheckResult(TypedDict):
     notices: NotRequired[List[str]]
     problems: List[JobCheckResultProblems]
     spec: NotRequired[dict[str, Any]]
+    schemas: NotRequired[JobCheckResultSchemas]
     cost: NotRequired[JobCheckResultCost]
 
 
@@ -547,6 +639,8 @@ class JobDetailPromise(TypedDict):
     mechanism: str
     epsilon: float
     delta: float
+    unit: NotRequired[Literal["record", "person", "organization"]]
+    sitesPerPerson: NotRequired[int]
 
 
 class JobDetailHere(TypedDict):
@@ -647,6 +741,7 @@ class JobDetailPresentation(TypedDict):
     subject: NotRequired[str]
     method: NotRequired[str]
     settings: NotRequired[List[JobDetailPresentationSettings]]
+    derivation: NotRequired[List[JobCheckResultCostDerivation]]
     result: NotRequired[JobDetailPresentationResult]
 
 
@@ -748,6 +843,8 @@ class ModelSummary(TypedDict):
     evaluatedRounds: NotRequired[int]
     epsilon: NotRequired[float]
     delta: NotRequired[float]
+    unit: NotRequired[Literal["record", "person", "organization"]]
+    sitesPerPerson: NotRequired[int]
 
 
 class ModelListResult(TypedDict):
@@ -788,6 +885,8 @@ class ModelDetail(TypedDict):
     evaluatedRounds: NotRequired[int]
     epsilon: NotRequired[float]
     delta: NotRequired[float]
+    unit: NotRequired[Literal["record", "person", "organization"]]
+    sitesPerPerson: NotRequired[int]
     architecture: dict[str, Any]
     records: NotRequired[dict[str, Any]]
     card: str
@@ -802,6 +901,7 @@ class ImportedModel(TypedDict):
     features: int
     task: Literal["regression", "binary", "multiclass"]
     model: dict[str, Any]
+    data: NotRequired[dict[str, Any]]
 
 
 class ModelFile(TypedDict):
@@ -822,6 +922,7 @@ class Predictions(TypedDict):
     names: NotRequired[List[str]]
     outputs: List[List[float]]
     classes: NotRequired[List[Any]]
+    outsideCohort: NotRequired[int]
 
 
 class ModelEvaluateBy21(TypedDict):
@@ -877,6 +978,7 @@ class ModelEvaluateResultDistance(TypedDict):
 class ModelEvaluateResult(TypedDict):
     model: str
     dataset: str
+    unit: NotRequired[Literal["person"]]
     records: int
     measures: ModelEvaluateResultMeasures
     groups: NotRequired[ModelEvaluateResultGroups]
@@ -921,6 +1023,7 @@ class TrainerView(TypedDict):
     start: NotRequired[TrainerViewStart]
     attached: bool
     records: NotRequired[int]
+    unit: NotRequired[Literal["record", "person"]]
     model: NotRequired[dict[str, Any]]
 
 
@@ -1062,9 +1165,15 @@ class LocalReleaseAnswers(TypedDict):
     error95: float
 
 
+class LocalReleasePerson(TypedDict):
+    rowsPerPerson: int
+    sitesPerPerson: int
+
+
 class LocalRelease(TypedDict):
     id: str
     answers: List[LocalReleaseAnswers]
+    person: NotRequired[LocalReleasePerson]
     warnings: NotRequired[List[JobKeysResultKeysWarnings]]
     charged: LocalAnswerCharged
 
@@ -1072,7 +1181,9 @@ class LocalRelease(TypedDict):
 class TrainOpenFile(TypedDict):
     path: str
     header: List[str]
-    label: str
+    label: NotRequired[str]
+    person: NotRequired[str]
+    stream: NotRequired[bool]
     decimal: NotRequired[Literal["point", "comma"]]
     sheet: NotRequired[str]
 
@@ -1094,6 +1205,11 @@ class TrainCheckMeasurement(TypedDict):
     selectionDelta: float
 
 
+class BudgetByUnit(TypedDict):
+    unit: Literal["record", "person", "organization"]
+    epsilon: NotRequired[float]
+
+
 class BudgetPeriod(TypedDict):
     number: int
     startedAt: str
@@ -1113,6 +1229,8 @@ class BudgetCharges(TypedDict):
     round: NotRequired[int]
     mechanism: str
     partition: Literal["train", "heldOut"]
+    unit: NotRequired[Literal["record", "person", "organization"]]
+    sitesPerPerson: NotRequired[int]
     state: Literal["released", "refunded", "held"]
     analyst: NotRequired[str]
     epsilonAfter: NotRequired[float]
@@ -1132,6 +1250,10 @@ class Budget(TypedDict):
     delta: float
     composition: Literal["adaptive", "planned"]
     children: Literal["sequential", "disjoint"]
+    unit: NotRequired[Literal["record", "person", "mixed"]]
+    sitesPerPerson: NotRequired[int]
+    requiredUnit: NotRequired[Literal["person"]]
+    byUnit: NotRequired[List[BudgetByUnit]]
     epsilonSpent: NotRequired[float]
     method: str
     epsilonDelegated: float
@@ -1163,6 +1285,10 @@ class BudgetAccount(TypedDict):
     delta: float
     composition: Literal["adaptive", "planned"]
     children: Literal["sequential", "disjoint"]
+    unit: NotRequired[Literal["record", "person", "mixed"]]
+    sitesPerPerson: NotRequired[int]
+    requiredUnit: NotRequired[Literal["person"]]
+    byUnit: NotRequired[List[BudgetByUnit]]
     epsilonSpent: NotRequired[float]
     method: str
     epsilonDelegated: float
@@ -1188,6 +1314,7 @@ class BudgetReportRows(TypedDict):
     purpose: NotRequired[str]
     mechanism: str
     partition: Literal["train", "heldOut"]
+    unit: NotRequired[Literal["record", "person", "organization"]]
     charges: int
     released: int
     held: int
@@ -1204,6 +1331,7 @@ class BudgetReportRows(TypedDict):
 
 class BudgetReportTotals(TypedDict):
     dataset: str
+    unit: NotRequired[Literal["record", "person", "mixed"]]
     epsilonSpent: NotRequired[float]
     method: str
     epsilonPlanned: NotRequired[float]
@@ -1230,6 +1358,8 @@ class StatedBudgetStatement(TypedDict):
     account: str
     since: str
     madeAt: str
+    unit: NotRequired[Literal["person", "mixed"]]
+    sitesPerPerson: NotRequired[int]
     ceiling: float
     delta: float
     reference: Any
@@ -1958,13 +2088,13 @@ class KeysMethods(Group):
 
 
 class DataMethods(Group):
-    def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None) -> DatasetDetail:
+    def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, mapping: dict[str, Any] | None = None) -> DatasetDetail:
         """Register a dataset, with a schema from the catalog or an inline schema.
 
         Roles: admin.
-        Errors: data.exists, data.unreadable, data.bad_description, data.unknown_description, data.cannot_stream, data.bad_address, data.wrong_format, data.choose_sheet, data.past_limit, data.no_header, data.wrong_columns, data.not_numeric, data.unlikely_values, data.ambiguous_numbers, data.ambiguous_dates, data.bad_format, data.over_capacity, data.several_budgets, data.bad_budget_choice.
+        Errors: data.exists, data.unreadable, data.bad_description, data.unknown_description, data.cannot_stream, data.bad_address, data.wrong_format, data.choose_sheet, data.past_limit, data.no_header, data.wrong_columns, data.not_numeric, data.unlikely_values, data.ambiguous_numbers, data.ambiguous_dates, data.bad_format, data.bad_mapping, data.over_capacity, data.several_budgets, data.bad_budget_choice.
         """
-        return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats})
+        return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "mapping": mapping})
 
     def list(self) -> DataListResult:
         """List this organization's datasets.
@@ -1988,6 +2118,30 @@ class DataMethods(Group):
         Errors: data.not_found.
         """
         return self._call("data.remove", {"name": name})
+
+    def publish(self, *, name: str, accept: bool | None = None) -> DataPublishResult:
+        """Publish a dataset's name and public schema to the current and future members of the federation.
+
+        Roles: admin, privacy_officer.
+        Errors: data.not_found, federation.not_member, offers.measured_schema, offers.past_limit.
+        """
+        return self._call("data.publish", {"name": name, "accept": accept})
+
+    def unpublish(self, *, name: str) -> DataRemoveResult:
+        """Withdraw a published schema; members may have kept a copy.
+
+        Roles: admin, privacy_officer.
+        Errors: data.not_found.
+        """
+        return self._call("data.unpublish", {"name": name})
+
+    def offers(self, *, name: str | None = None) -> DataOffersResult:
+        """List this organization's datasets and those that members publish, and where their schemas differ.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: data.not_found.
+        """
+        return self._call("data.offers", {"name": name})
 
 
 class JobMethods(Group):
@@ -2134,21 +2288,21 @@ class ModelMethods(Group):
         """
         return self._call("model.predict", {"job": job, "rows": rows, "personal": personal})
 
-    def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, against: str | None = None, personal: bool | None = None) -> ModelEvaluateResult:
+    def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, personal: bool | None = None) -> ModelEvaluateResult:
         """Evaluate a job's latest model on this organization's test set; the metrics are exact and nothing is charged.
 
         Roles: admin, privacy_officer, auditor.
-        Errors: model.not_found, model.clustered, data.not_found, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records.
+        Errors: model.not_found, model.clustered, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records.
         """
-        return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "against": against, "personal": personal})
+        return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "where": where, "against": against, "personal": personal})
 
-    def proposeEvaluation(self, *, job: str, epsilon: float, delta: float, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, against: str | None = None, sites: bool | None = None, maximumRecordsPerSite: int | None = None) -> JobSummary:
+    def proposeEvaluation(self, *, job: str, epsilon: float, delta: float, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, unit: Literal["record", "person"] | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, sites: bool | None = None, maximumRecordsPerSite: int | None = None) -> JobSummary:
         """Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
 
         Roles: admin, data_scientist.
-        Errors: model.not_found, model.clustered, data.not_found, evaluation.other_records, evaluation.bad_groups, query.unknown_column, evaluation.not_released, job.invalid, federation.none.
+        Errors: model.not_found, model.clustered, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, evaluation.not_released, job.invalid, federation.none.
         """
-        return self._call("model.proposeEvaluation", {"job": job, "epsilon": epsilon, "delta": delta, "dataset": dataset, "by": by, "against": against, "sites": sites, "maximumRecordsPerSite": maximumRecordsPerSite})
+        return self._call("model.proposeEvaluation", {"job": job, "epsilon": epsilon, "delta": delta, "dataset": dataset, "by": by, "where": where, "against": against, "unit": unit, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "sites": sites, "maximumRecordsPerSite": maximumRecordsPerSite})
 
 
 class MlflowMethods(Group):
@@ -2284,21 +2438,21 @@ class InboxMethods(Group):
 
 
 class QueryMethods(Group):
-    def ask(self, *, dataset: str, query: dict[str, Any]) -> LocalAnswer:
+    def ask(self, *, dataset: str, query: dict[str, Any], where: str | None = None, derive: List[dict[str, Any]] | None = None) -> LocalAnswer:
         """Run a differentially private query on a local dataset, and charge its budget.
 
         Roles: admin, data_scientist.
-        Errors: data.not_found, query.invalid, query.unknown_column, query.not_numeric, query.not_categorical, query.delta_too_small, policy.epsilon, policy.many_records, budget.exceeded.
+        Errors: data.not_found, query.invalid, query.unknown_column, query.not_numeric, query.not_categorical, query.delta_too_small, data.bad_derivation, expression.invalid, expression.too_large, policy.epsilon, policy.many_records, budget.exceeded, budget.unit, policy.unit.
         """
-        return self._call("query.ask", {"dataset": dataset, "query": query})
+        return self._call("query.ask", {"dataset": dataset, "query": query, "where": where, "derive": derive})
 
-    def release(self, *, dataset: str, release: dict[str, Any]) -> LocalRelease:
+    def release(self, *, dataset: str, release: dict[str, Any], where: str | None = None, derive: List[dict[str, Any]] | None = None) -> LocalRelease:
         """Answer several queries on a local dataset with the exponential mechanism.
 
         Roles: admin, data_scientist.
-        Errors: data.not_found, query.invalid, query.unknown_column, query.not_numeric, query.not_categorical, query.bad_domain, policy.epsilon, budget.exceeded.
+        Errors: data.not_found, query.invalid, query.unknown_column, query.not_numeric, query.not_categorical, query.bad_domain, data.bad_derivation, expression.invalid, expression.too_large, policy.epsilon, budget.exceeded, budget.unit, policy.unit.
         """
-        return self._call("query.release", {"dataset": dataset, "release": release})
+        return self._call("query.release", {"dataset": dataset, "release": release, "where": where, "derive": derive})
 
 
 class TrainMethods(Group):
@@ -2306,23 +2460,23 @@ class TrainMethods(Group):
         """Find or open the budget account of a file's records, without registering a dataset or a schema.
 
         Roles: admin.
-        Errors: data.exists, data.not_found, data.changed, data.unreadable.
+        Errors: data.exists, data.not_found, data.changed, data.unreadable, data.missing_person, data.needs_stream.
         """
         return self._call("train.open", {"dataset": dataset, "file": file})
 
-    def check(self, *, dataset: str, spec: dict[str, Any], stream: bool | None = None, measurement: TrainCheckMeasurement | None = None, queryEpsilon: float | None = None) -> DataRemoveResult:
+    def check(self, *, dataset: str, spec: dict[str, Any], stream: bool | None = None, measurement: TrainCheckMeasurement | None = None, queryEpsilon: float | None = None, medianEpsilon: float | None = None) -> DataRemoveResult:
         """Check a single-organization job, and the releases before it, against the policy and budget; nothing is spent.
 
         Roles: admin.
-        Errors: data.not_found, job.invalid, policy.epsilon, policy.delta, policy.memory, budget.exceeded.
+        Errors: data.not_found, job.invalid, policy.epsilon, policy.delta, policy.memory, budget.exceeded, budget.unit, policy.unit.
         """
-        return self._call("train.check", {"dataset": dataset, "spec": spec, "stream": stream, "measurement": measurement, "queryEpsilon": queryEpsilon})
+        return self._call("train.check", {"dataset": dataset, "spec": spec, "stream": stream, "measurement": measurement, "queryEpsilon": queryEpsilon, "medianEpsilon": medianEpsilon})
 
     def charge(self, *, dataset: str, measurement: TrainCheckMeasurement) -> DataRemoveResult:
         """Charge the measurement of a file's schema to the budget of its records.
 
         Roles: admin.
-        Errors: data.not_found, data.changed, budget.exceeded.
+        Errors: data.not_found, data.changed, budget.exceeded, budget.unit, policy.unit.
         """
         return self._call("train.charge", {"dataset": dataset, "measurement": measurement})
 
@@ -2533,21 +2687,21 @@ class AuditMethods(Group):
 
 
 class PrivacyMethods(Group):
-    def plan(self, *, epsilon: float, delta: float, phases: List[PrivacyPlanPhases], strategy: Literal["uniform", "increasing", "decreasing", "geometric", "sensitivity_proportional", "optimal"] | None = None, ratio: float | None = None) -> Allocation:
+    def plan(self, *, epsilon: float, delta: float, phases: List[PrivacyPlanPhases], sitesPerPerson: int | None = None, strategy: Literal["uniform", "increasing", "decreasing", "geometric", "sensitivity_proportional", "optimal"] | None = None, ratio: float | None = None) -> Allocation:
         """Allocate epsilon and delta across phases or rounds, and report the composed total.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: privacy.bad_plan, privacy.unreachable_target.
         """
-        return self._call("privacy.plan", {"epsilon": epsilon, "delta": delta, "phases": phases, "strategy": strategy, "ratio": ratio})
+        return self._call("privacy.plan", {"epsilon": epsilon, "delta": delta, "phases": phases, "sitesPerPerson": sitesPerPerson, "strategy": strategy, "ratio": ratio})
 
-    def cost(self, *, dataset: str, samplingProbability: float, noiseMultiplier: float, rounds: int) -> Cost:
+    def cost(self, *, dataset: str, samplingProbability: float, noiseMultiplier: float, rounds: int, sitesPerPerson: int | None = None) -> Cost:
         """Estimate what training rounds would cost a dataset's budget, and how many still fit; nothing is charged.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: data.not_found.
         """
-        return self._call("privacy.cost", {"dataset": dataset, "samplingProbability": samplingProbability, "noiseMultiplier": noiseMultiplier, "rounds": rounds})
+        return self._call("privacy.cost", {"dataset": dataset, "samplingProbability": samplingProbability, "noiseMultiplier": noiseMultiplier, "rounds": rounds, "sitesPerPerson": sitesPerPerson})
 
     def forecast(self, *, dataset: str, windowDays: float | None = None) -> ForecastView:
         """Forecast when a dataset's budget will run out at the recent rate of charges.
@@ -2564,13 +2718,13 @@ class PrivacyMethods(Group):
         """
         return self._call("privacy.exhaustion", {"windowDays": windowDays})
 
-    def optimize(self, *, epsilon: float, delta: float, records: int, parameters: int, utilityLimit: float | None = None, clipping: List[PrivacyOptimizeClipping] | None = None, largestWork: float | None = None, samplingProbabilities: List[float] | None = None, rounds: List[int] | None = None, frontier: List[float] | None = None) -> Optimization:
+    def optimize(self, *, epsilon: float, delta: float, records: int, parameters: int, sitesPerPerson: int | None = None, utilityLimit: float | None = None, clipping: List[PrivacyOptimizeClipping] | None = None, largestWork: float | None = None, samplingProbabilities: List[float] | None = None, rounds: List[int] | None = None, frontier: List[float] | None = None) -> Optimization:
         """Find the sampling rate, rounds and noise that preserve the most signal within a privacy target, and the margin to a utility limit.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: privacy.bad_plan, privacy.unreachable_target.
         """
-        return self._call("privacy.optimize", {"epsilon": epsilon, "delta": delta, "records": records, "parameters": parameters, "utilityLimit": utilityLimit, "clipping": clipping, "largestWork": largestWork, "samplingProbabilities": samplingProbabilities, "rounds": rounds, "frontier": frontier})
+        return self._call("privacy.optimize", {"epsilon": epsilon, "delta": delta, "records": records, "parameters": parameters, "sitesPerPerson": sitesPerPerson, "utilityLimit": utilityLimit, "clipping": clipping, "largestWork": largestWork, "samplingProbabilities": samplingProbabilities, "rounds": rounds, "frontier": frontier})
 
     def audit(self, *, dataset: str, spec: dict[str, Any], attacker: Literal["sums", "model"] | None = None, canaries: int | None = None, rounds: int | None = None, participants: int | None = None, corruption: int | None = None, significance: float | None = None) -> AuditView:
         """Test a job's privacy claim by training once with canaries on this node's records; no data leaves the node.
@@ -2768,7 +2922,7 @@ class TuningMethods(Group):
         """Tune a job's hyperparameters on a local dataset with a secret number of trials; the full cost is charged before the first trial.
 
         Roles: admin, data_scientist.
-        Errors: job.invalid, tuning.unsupported, tuning.unreachable_target, data.not_found, budget.exceeded.
+        Errors: job.invalid, tuning.unsupported, tuning.unreachable_target, data.not_found, budget.exceeded, budget.unit, policy.unit.
         """
         return self._call("tuning.start", {"spec": spec, "tuning": tuning})
 
