@@ -2,6 +2,7 @@
  * Collects the evidence of releases from the node's durable records, other than the ledger, for the ledger
  * audit.
  */
+
 import { z } from "zod";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { roundsReleased } from "../../protocols/gossip/index.ts";
@@ -9,7 +10,7 @@ import { appliedIn, CompleteStages } from "../../protocols/mpc/index.ts";
 import { paidAnswerIn } from "../../protocols/psi/index.ts";
 import { CertifiedRounds } from "../../protocols/training/certifiedRounds.ts";
 import { decodeWriteAhead } from "../../protocols/training/writeAhead.ts";
-import { privacyEventSchema } from "../../src/privacy/accounting/events.ts";
+import { privacyEventSchema } from "../../src/privacy/accounting/eventSchema.ts";
 import type {
 	CertifiedRound,
 	DeadAttempt,

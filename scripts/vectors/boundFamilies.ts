@@ -2,11 +2,12 @@
  * Vector families for tight epsilons, noise multipliers and trade-off curves, computed by the code that plans
  * and charges jobs.
  */
+
 import { z } from "zod";
 import { epsilonBounds } from "../../src/privacy/accounting/accountant.ts";
 import { calibrateNoiseMultiplier } from "../../src/privacy/accounting/calibration.ts";
+import { checkedEvent } from "../../src/privacy/accounting/eventSchema.ts";
 import {
-	checkedEvent,
 	composed,
 	gaussian,
 	type PrivacyEvent,

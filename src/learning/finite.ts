@@ -1,11 +1,12 @@
-/** A vectorized check for NaN and infinity. */
+/** Checks for NaN and infinity. */
+import { AlthingError } from "../../crypto/error.ts";
 import type { Vector } from "../privacy/values.ts";
 import { passes } from "./vectors/passes.ts";
 
 /** The maximum number of values that one instruction reads. */
 const MAX_LANES = 4;
 
-/** True when no value is NaN or infinite. */
+/** True when no value is NaN or infinite. The check is vectorized. */
 export function allFinite(values: Vector): boolean {
 	const { wasm, singles, doubles } = passes();
 	const [room, check] =
@@ -17,4 +18,14 @@ export function allFinite(values: Vector): boolean {
 		if (check(block.byteLength) === 0) return false;
 	}
 	return true;
+}
+
+/** @throws AlthingError `learning.invalid_argument` unless the value is positive and finite */
+export function requirePositive(what: string, value: number): void {
+	if (Number.isFinite(value) && value > 0) return;
+	throw new AlthingError(
+		"learning.invalid_argument",
+		`The ${what} must be a positive number, not ${value}.`,
+		{ what, value },
+	);
 }

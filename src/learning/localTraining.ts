@@ -7,12 +7,13 @@
  * DP-SGD (Abadi et al. 2016, arXiv:1607.00133). The caller supplies its sampling and noise, because the
  * caller accounts for them.
  */
+
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { discard, inDoubles, type Vector } from "../privacy/values.ts";
 import { type Batch, takeRows } from "./batch.ts";
 import type { Clipping } from "./clipping.ts";
-import { allFinite } from "./finite.ts";
+import { allFinite, requirePositive } from "./finite.ts";
 import { Descent, type DescentRule } from "./localDescent.ts";
 import type { Trainer } from "./trainer.ts";
 
@@ -182,18 +183,6 @@ function requireCount(what: string, value: number): void {
 	throw new AlthingError(
 		"learning.invalid_argument",
 		`The ${what} must be a whole number of at least 1, not ${value}.`,
-		{
-			what,
-			value,
-		},
-	);
-}
-
-function requirePositive(what: string, value: number): void {
-	if (Number.isFinite(value) && value > 0) return;
-	throw new AlthingError(
-		"learning.invalid_argument",
-		`The ${what} must be a positive number, not ${value}.`,
 		{
 			what,
 			value,

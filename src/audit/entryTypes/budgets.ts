@@ -1,6 +1,7 @@
 /** Entries about privacy budgets, one per ledger record. Their `dataset` field is the dataset's account. */
+
 import { z } from "zod";
-import { privacyEventSchema } from "../../privacy/accounting/events.ts";
+import { privacyEventSchema } from "../../privacy/accounting/eventSchema.ts";
 import { accountUnitSchema, chargeUnitFields, partitionSchema } from "../../privacy/budget/records.ts";
 import { count, label, settings } from "./facts.ts";
 

@@ -2,13 +2,14 @@
  * The trainer for batches of any number of rows. Batches are padded to a few fixed sizes, so that few graphs are
  * compiled, and long ones run in chunks of bounded memory whose sums are added in double precision.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { personCount } from "../../data/persons/drawRows.ts";
 import { discard } from "../../privacy/values.ts";
 import { type Batch, requireBatch } from "../batch.ts";
 import { type Clipping, clippingTargets, countWithin } from "../clipping.ts";
 import { drawDropoutMasks } from "../dropout.ts";
-import { allFinite } from "../finite.ts";
+import { allFinite, requirePositive } from "../finite.ts";
 import { exampleLoss, exampleScore, predictionsFromLogits } from "../loss.ts";
 import { type Model, outputUnits, parameterCount, requireParameterCount } from "../model.ts";
 import { addTo } from "../vectors/passes.ts";
@@ -207,16 +208,4 @@ function padded(values: Float32Array, length: number): Float32Array {
 	const result = new Float32Array(length);
 	result.set(values);
 	return result;
-}
-
-function requirePositive(what: string, value: number): void {
-	if (Number.isFinite(value) && value > 0) return;
-	throw new AlthingError(
-		"learning.invalid_argument",
-		`The ${what} must be a positive number, not ${value}.`,
-		{
-			what,
-			value,
-		},
-	);
 }

@@ -2,8 +2,10 @@
  * Noise calibration: inverts the accountant to find the noise multiplier for a target, always rounding toward
  * more noise.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
-import { binomialGaussian, type PrivacyEvent, selfComposed } from "./events.ts";
+import { binomialGaussian } from "./binomialEvent.ts";
+import { type PrivacyEvent, selfComposed } from "./events.ts";
 import { gaussianNoiseMultiplier } from "./gaussian.ts";
 import { decreasingRoot } from "./numerics/root.ts";
 import { pldEpsilon } from "./pld/index.ts";

@@ -2,9 +2,10 @@
  * The schemas of the ledger's journal entries, which are validated when read. Every format that was ever
  * written must stay readable.
  */
+
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import { privacyEventSchema } from "../accounting/events.ts";
+import { privacyEventSchema } from "../accounting/eventSchema.ts";
 
 const identifier = z.string().min(1).max(256);
 const epsilon = z.number().positive();

@@ -3,6 +3,7 @@
  * charges is within the committed limit, and that the limit is within the public ceiling. It reveals nothing
  * else about either value.
  */
+
 import { z } from "zod";
 import { fromHex, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -18,7 +19,7 @@ import {
 import { commit } from "../../../../crypto/proofs/commitment.ts";
 import { proveRange, verifyRange } from "../../../../crypto/proofs/rangeProof.ts";
 import { Transcript } from "../../../../crypto/proofs/transcript.ts";
-import { privacyEventSchema } from "../../accounting/events.ts";
+import { privacyEventSchema } from "../../accounting/eventSchema.ts";
 import { type Prices, pricesBy, unitsWithin } from "./prices.ts";
 import {
 	type BudgetStatement,

@@ -2,13 +2,14 @@
  * A signed statement about a dataset's budget, for readers who may not see the budget itself. It lists the
  * charged jobs, with commitments to each job's cost and to the limit.
  */
+
 import { z } from "zod";
 import { encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
 import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { isPeerId, type SigningKey, verifySignature } from "../../../../crypto/primitives/identity.ts";
 import { hashToScalar, type Scalar } from "../../../../crypto/primitives/ristretto255.ts";
-import { privacyEventSchema } from "../../accounting/events.ts";
+import { privacyEventSchema } from "../../accounting/eventSchema.ts";
 import { accountUnitSchema, partitionSchema } from "../records.ts";
 
 const DOMAIN = "althing/budget-proof/1";

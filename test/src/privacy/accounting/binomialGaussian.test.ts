@@ -2,15 +2,15 @@ import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
+import { binomialGaussian } from "../../../../src/privacy/accounting/binomialEvent.ts";
 import type { BinomialParameters } from "../../../../src/privacy/accounting/binomialMixture.ts";
 import { calibrateNoiseMultiplier, roundEvent } from "../../../../src/privacy/accounting/calibration.ts";
+import { privacyEventSchema } from "../../../../src/privacy/accounting/eventSchema.ts";
 import {
-	binomialGaussian,
 	gaussian,
 	MAX_SITES,
 	type PrivacyEvent,
 	poissonSampled,
-	privacyEventSchema,
 	selfComposed,
 } from "../../../../src/privacy/accounting/events.ts";
 import { directionBounds } from "../../../../src/privacy/accounting/pld/composition.ts";

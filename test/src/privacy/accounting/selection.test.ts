@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { LIBRARY_ORDERS } from "../../../../scripts/vectors/libraryOrders.ts";
+import { privacyEventSchema } from "../../../../src/privacy/accounting/eventSchema.ts";
 import {
 	gaussian,
 	type PrivacyEvent,
 	poissonSampled,
-	privacyEventSchema,
 	type RepeatAndSelectEvent,
 	selfComposed,
 } from "../../../../src/privacy/accounting/events.ts";
