@@ -31,7 +31,7 @@ import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts
 import { publicSizes, withPublicSizes } from "../data/publicSize.ts";
 import { locationOf, type RegisteredDataset } from "../data/registered.ts";
 import { requireUnchanged } from "../data/sources/location.ts";
-import { streamOffer } from "../data/streaming/offer.ts";
+import { streamNeeds } from "../data/streaming/offer.ts";
 import { judgeJob, type Planner, requireCharter } from "../jobs/admission/acceptance.ts";
 import { costsOf, refusalByBudget } from "../jobs/admission/budgetOutlook.ts";
 import { ownCharter } from "../jobs/singleOrganization.ts";
@@ -114,9 +114,9 @@ export class TrainAccounts implements TrainService {
 		};
 		const draft = { ...withPublicSizes(opened), description: registeredSchemaOf(spec.data.description!) };
 		const isStreamed = stream || opened.streamed !== undefined;
-		const offered =
-			datasets.offered(dataset) ??
-			(isStreamed ? { ...draft, stream: streamOffer(draft, config.data.streaming) } : draft);
+		const view =
+			datasets.forAdmission(dataset) ??
+			(isStreamed ? { ...draft, stream: streamNeeds(draft, config.data.streaming) } : draft);
 		const at = new Date().toISOString();
 		const { ledger } = budgets;
 		const verdict = await judgeJob({
@@ -126,7 +126,7 @@ export class TrainAccounts implements TrainService {
 			messageBytes: config.network.limits.maximumPayloadMiB * 2 ** 20,
 			ledger,
 			plan,
-			dataset: () => offered,
+			dataset: () => view,
 			jobId: DRAFT,
 			exactResults: () => 0,
 			submitter: self.peer,

@@ -8,13 +8,13 @@ import { columnOrderWarning } from "../../src/data/schema.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { Dataset, DatasetDetail } from "../api/data/datasets.ts";
-import { unitsOf } from "./publicSize.ts";
+import { exactSizes } from "./publicSize.ts";
 import { locationOf, mappingOf, type RegisteredDataset, trainerOf } from "./registered.ts";
 
 /** Returns the summary view. The RPC layer uses `capacity` to derive the sizes that a data scientist sees. */
 export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacity?: number } {
 	const { label, features, person } = dataset.description;
-	const units = unitsOf(dataset);
+	const units = exactSizes(dataset);
 	const location = locationOf(dataset);
 	const sheet = location?.kind === "csv" ? location.format?.sheet?.name : undefined;
 	return {

@@ -1,19 +1,12 @@
 /** The dataset registry: each dataset's location, schema, budget account and secret split key. */
 
-import { resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { CodedRecords } from "../../src/data/dataset.ts";
-import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
-import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
-import { fileSchema } from "../../src/data/mapping/fileSchema.ts";
-import type { Mapping } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import { isLegacySplit } from "../../src/data/split/split.ts";
-import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
-import type { Passes } from "../../src/jobs/passes.ts";
-import { isRoundPasses } from "../../src/techniques/training/plan/opaque.ts";
+import type { DataSummary } from "../../src/data/survey/recordSurvey.ts";
 import type { CallContext } from "../api/call.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { DataService, Dataset, DatasetDetail } from "../api/data/datasets.ts";
@@ -23,9 +16,10 @@ import type { Trainers } from "../trainers/trainers.ts";
 import { assignBudget, type OpenAccount } from "./accounts/budgetAssignment.ts";
 import { type BudgetOverride, type Match, requireValidOverride } from "./accounts/budgetChoice.ts";
 import { RecordIndex } from "./accounts/recordIndex.ts";
+import { type AdmissionView, admissionView } from "./admissionView.ts";
 import { dataAdded } from "./auditEntries.ts";
 import { detailOf, viewOf } from "./datasetViews.ts";
-import { mappingFrom, schemaFrom } from "./declarations.ts";
+import { type DeclaredDataset, declaredDataset, type NewDataset, requireLikely } from "./declarations.ts";
 import {
 	type ReadDataset,
 	readHeld,
@@ -33,7 +27,7 @@ import {
 	type StreamingConfig,
 	type UnreadDataset,
 } from "./firstReading.ts";
-import { publicSizes, requireCapacity, withPublicSizes } from "./publicSize.ts";
+import { publicSizes, requireCapacity } from "./publicSize.ts";
 import {
 	locationOf,
 	type RegisteredDataset,
@@ -42,38 +36,14 @@ import {
 	trainerOf,
 } from "./registered.ts";
 import { SharedWhileHeld } from "./sharedWhileHeld.ts";
-import { isAddress } from "./sources/address.ts";
 import { locate } from "./sources/locate.ts";
 import { requireUnchanged } from "./sources/location.ts";
-import { type StreamOffer, streamOffer } from "./streaming/offer.ts";
 import { DataStreams } from "./streaming/streams.ts";
 import type { RegisteredStream } from "./streaming/streamTasks.ts";
 
 export type { RegisteredDataset } from "./registered.ts";
 
-interface NewDataset extends BudgetOverride, StatedFormats {
-	readonly name: string;
-	readonly path: string;
-	readonly description: string | Record<string, unknown>;
-	/** Maps the source's own names, units and codes to the schema (src/data/mapping). */
-	readonly mapping?: Record<string, unknown> | undefined;
-	/** Stream the dataset regardless of its size. */
-	readonly stream?: boolean | undefined;
-	readonly table?: string | undefined;
-	readonly credentials?: string | undefined;
-	readonly sheet?: string | undefined;
-	/** A public upper bound on the number of records, or of persons if the schema names them. */
-	readonly capacity?: number | undefined;
-	/** The dataset is de-identified under HIPAA Safe Harbor. Jobs that need more than that report it. */
-	readonly safeHarbor?: boolean | undefined;
-	/** Register the dataset even if its values look inconsistent with the schema. */
-	readonly accept?: boolean | undefined;
-}
-
 type RemovalListener = (name: string, actor: string | undefined) => Promise<void>;
-
-/** The mapping is stored with the location that the first pass finds. */
-type DeclaredDataset = UnreadDataset & { readonly mapping: Mapping | undefined };
 
 interface Reading {
 	readonly unread: UnreadDataset;
@@ -214,9 +184,9 @@ export class Datasets implements DataService {
 		});
 	}
 
-	/** @throws AlthingError `data.exists`, `data.bad_description`, `data.unknown_description`, `data.bad_mapping`, `data.bad_budget_choice` */
+	/** @throws AlthingError `data.exists`, `data.bad_budget_choice`, or as {@link declaredDataset} */
 	#unread(params: NewDataset): DeclaredDataset {
-		const { name, path, description, capacity, safeHarbor } = params;
+		const { name } = params;
 		if (this.#known.has(name) || this.#reading.get(name)?.error === null) {
 			throw new AlthingError(
 				"data.exists",
@@ -224,22 +194,8 @@ export class Datasets implements DataService {
 			);
 		}
 		requireValidOverride(name, params, this.#latest);
-		const schema = schemaFrom(description);
-		const mapping = mappingFrom(params.mapping, schema);
-		const stated = overriding(formatsIn(fileSchema(schema, mapping)), params);
-		return {
-			name,
-			path: isAddress(path) ? path : resolve(path),
-			source: typeof description === "string" ? description : "inline",
-			description: sharedSchema(schema),
-			mapping,
-			...(Object.keys(stated).length === 0 ? {} : { stated }),
-			// A dataset that is added again keeps its split key, so its records keep their partition and budget.
-			splitKey: this.#removed.get(name)?.splitKey ?? randomBytes(32),
-			addedAt: new Date().toISOString(),
-			...(capacity === undefined ? {} : { capacity }),
-			...(safeHarbor === true ? { safeHarbor } : {}),
-		};
+		// A dataset that is added again keeps its split key, so its records keep their partition and budget.
+		return declaredDataset(params, this.#removed.get(name)?.splitKey ?? randomBytes(32));
 	}
 
 	async #readTable(
@@ -403,28 +359,10 @@ export class Datasets implements DataService {
 		);
 	}
 
-	/**
-	 * Returns the view used for job admission. Other members learn of refusals, so it has only public sizes.
-	 */
-	offered(
-		name: string,
-	): (RegisteredDataset & { readonly stream?: StreamOffer; readonly publicRows?: number }) | undefined {
+	/** Returns the view used for job admission, which has only public sizes. */
+	forAdmission(name: string): AdmissionView | undefined {
 		const known = this.#known.get(name);
-		if (known === undefined) return undefined;
-		const dataset = withPublicSizes(known);
-		const trainer = trainerOf(dataset);
-		if (trainer !== undefined) {
-			const refusal = (passes: Passes) =>
-				isRoundPasses(passes)
-					? this.attachedJobs.refusal(trainer, passes)
-					: new AlthingError(
-							"data.cannot_stream",
-							`dataset ${name} is held by trainer ${trainer}, which supports only training`,
-						);
-			return { ...dataset, stream: { bytes: 0, refusal } };
-		}
-		if (dataset.streamed === undefined) return dataset;
-		return { ...dataset, stream: streamOffer(dataset, this.#streaming) };
+		return known && admissionView(known, this.#streaming, () => this.attachedJobs);
 	}
 
 	async list(): Promise<Dataset[]> {
@@ -477,18 +415,6 @@ export class Datasets implements DataService {
 /** Returns the placeholder shown during a dataset's first pass. */
 function beingRead(unread: UnreadDataset): RegisteredDataset {
 	return { ...unread, trainingRows: 0, heldOutRows: 0, columns: [] };
-}
-
-/** @throws AlthingError `data.unlikely_values` if a named column's values are inconsistent with the schema */
-function requireLikely(description: DatasetSchema, summary: DataSummary): void {
-	if ("count" in description.features) return;
-	const doubts = doubtful(summary);
-	if (doubts.length === 0) return;
-	throw new AlthingError(
-		"data.unlikely_values",
-		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check their units and the schema. To register the dataset anyway, pass --accept.`,
-		{ doubts },
-	);
 }
 
 /** Returns the storage key of a removed dataset. It is not a valid dataset name. */

@@ -1,10 +1,62 @@
-/** Validates the schema and the mapping that an operator declares for a new dataset. */
+/** Validates what an operator declares for a new dataset: its source, schema, mapping and formats. */
+
+import { resolve } from "node:path";
+import type { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import { catalog } from "../../src/data/catalog.ts";
+import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
+import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
 import { mappingShapeFor } from "../../src/data/mapping/check.ts";
+import { fileSchema } from "../../src/data/mapping/fileSchema.ts";
 import type { Mapping } from "../../src/data/mapping/keys.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema.ts";
+import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import { explainIssues, issueText } from "../../src/yaml/issues.ts";
+import type { BudgetOverride } from "./accounts/budgetChoice.ts";
+import type { UnreadDataset } from "./firstReading.ts";
+import { isAddress } from "./sources/address.ts";
+
+export interface NewDataset extends BudgetOverride, StatedFormats {
+	readonly name: string;
+	readonly path: string;
+	readonly description: string | Record<string, unknown>;
+	/** Maps the source's own names, units and codes to the schema (src/data/mapping). */
+	readonly mapping?: Record<string, unknown> | undefined;
+	/** Stream the dataset regardless of its size. */
+	readonly stream?: boolean | undefined;
+	readonly table?: string | undefined;
+	readonly credentials?: string | undefined;
+	readonly sheet?: string | undefined;
+	/** A public upper bound on the number of records, or of persons if the schema names them. */
+	readonly capacity?: number | undefined;
+	/** The dataset is de-identified under HIPAA Safe Harbor. Jobs that need more than that report it. */
+	readonly safeHarbor?: boolean | undefined;
+	/** Register the dataset even if its values look inconsistent with the schema. */
+	readonly accept?: boolean | undefined;
+}
+
+/** The mapping is stored with the location that the first pass finds. */
+export type DeclaredDataset = UnreadDataset & { readonly mapping: Mapping | undefined };
+
+/** @throws AlthingError `data.unknown_description`, `data.bad_description`, `data.bad_mapping` */
+export function declaredDataset(params: NewDataset, splitKey: Uint8Array): DeclaredDataset {
+	const { name, path, description, capacity, safeHarbor } = params;
+	const schema = schemaFrom(description);
+	const mapping = mappingFrom(params.mapping, schema);
+	const stated = overriding(formatsIn(fileSchema(schema, mapping)), params);
+	return {
+		name,
+		path: isAddress(path) ? path : resolve(path),
+		source: typeof description === "string" ? description : "inline",
+		description: sharedSchema(schema),
+		mapping,
+		...(Object.keys(stated).length === 0 ? {} : { stated }),
+		splitKey,
+		addedAt: new Date().toISOString(),
+		...(capacity === undefined ? {} : { capacity }),
+		...(safeHarbor === true ? { safeHarbor } : {}),
+	};
+}
 
 /**
  * @param given a schema, or the name of one in the catalog
@@ -19,26 +71,35 @@ export function schemaFrom(given: string | Record<string, unknown>): DatasetSche
 			`There is no built-in schema "${given}". Choose one of ${[...catalog.keys()].join(", ")}, or provide your own schema.`,
 		);
 	}
-	const parsed = registeredSchemaShape.safeParse(given);
-	if (parsed.success) return parsed.data;
-	const problems = explainIssues(registeredSchemaShape, given, parsed.error).map((issue) => issueText(issue));
-	throw new AlthingError("data.bad_description", `The schema is not valid. ${problems.join("; ")}`);
+	return validated(given, registeredSchemaShape, "data.bad_description", "schema");
 }
 
 /** @throws AlthingError `data.bad_mapping` */
-export function mappingFrom(
-	given: Record<string, unknown> | undefined,
-	schema: DatasetSchema,
-): Mapping | undefined {
+function mappingFrom(given: Record<string, unknown> | undefined, schema: DatasetSchema): Mapping | undefined {
 	if (given === undefined) return undefined;
 	if ("heldBy" in schema.features)
 		throw new AlthingError(
 			"data.bad_mapping",
 			"The node does not read a trainer's records, so it cannot map them. Convert them in the trainer, and omit the mapping.",
 		);
-	const shape = mappingShapeFor(schema);
+	return validated(given, mappingShapeFor(schema), "data.bad_mapping", "mapping");
+}
+
+function validated<T>(given: unknown, shape: z.ZodType<T>, code: string, what: string): T {
 	const parsed = shape.safeParse(given);
 	if (parsed.success) return parsed.data;
 	const problems = explainIssues(shape, given, parsed.error).map((issue) => issueText(issue));
-	throw new AlthingError("data.bad_mapping", `The mapping is not valid. ${problems.join("; ")}`);
+	throw new AlthingError(code, `The ${what} is not valid. ${problems.join("; ")}`);
+}
+
+/** @throws AlthingError `data.unlikely_values` if a named column's values are inconsistent with the schema */
+export function requireLikely(description: DatasetSchema, summary: DataSummary): void {
+	if ("count" in description.features) return;
+	const doubts = doubtful(summary);
+	if (doubts.length === 0) return;
+	throw new AlthingError(
+		"data.unlikely_values",
+		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check their units and the schema. To register the dataset anyway, pass --accept.`,
+		{ doubts },
+	);
 }

@@ -2,18 +2,14 @@
  * The first pass over a new dataset. It counts and sketches the records, assigns the train/test split, and
  * decides between memory and streaming.
  */
+
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
+import { privacyUnitOf } from "../../src/data/schema.ts";
 import type { SplitKind } from "../../src/data/split/split.ts";
 import { type DataSummary, withWarnings } from "../../src/data/survey/recordSurvey.ts";
 import type { HeldSurvey } from "../trainers/attachedJobs.ts";
-import {
-	type HeldSplit,
-	type HeldUnit,
-	heldSplitName,
-	heldSplitOf,
-	heldUnitOf,
-} from "../trainers/heldRecords.ts";
+import { type HeldSplit, type HeldUnit, heldSplitName, heldSplitOf } from "../trainers/heldRecords.ts";
 import { personSketchOfDigests } from "./overlap/personSketch.ts";
 import { type Sketch, sketchOfDigests } from "./overlap/sketch.ts";
 import type { RegisteredDataset } from "./registered.ts";
@@ -138,7 +134,7 @@ export async function readHeld(
 	trainer: string,
 	{ registered, sketchKey, jobs }: HeldReading,
 ): Promise<ReadDataset> {
-	const unit = heldUnitOf(unread.description);
+	const unit = privacyUnitOf(unread.description);
 	const splitLike = async (earlier: RegisteredDataset | undefined) => {
 		const chosen = { splitKey: (earlier ?? unread).splitKey, split: heldSplitName(unit, earlier?.split) };
 		return { ...chosen, ...(await jobs.survey(trainer, heldSplitOf(chosen), unit)) };

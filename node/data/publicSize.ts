@@ -14,13 +14,13 @@ type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;
 type Counted = Sizes & Pick<RegisteredDataset, "capacity" | "split" | "persons">;
 
 /** Returns the exact number of privacy units in each part: persons, or else rows. */
-export function unitsOf({ trainingRows, heldOutRows, persons }: Counted): Sizes {
+export function exactSizes({ trainingRows, heldOutRows, persons }: Counted): Sizes {
 	return { trainingRows: persons?.training ?? trainingRows, heldOutRows: persons?.heldOut ?? heldOutRows };
 }
 
 /** A dataset that was too large to count occurrences declares a size above that limit, so its kind of split is public. */
 function trainingRowsOf(dataset: Counted): number {
-	const { trainingRows } = unitsOf(dataset);
+	const { trainingRows } = exactSizes(dataset);
 	return dataset.split?.startsWith("cells/")
 		? Math.max(trainingRows, MAX_COUNTED_TRAINING_ROWS + 1)
 		: trainingRows;
@@ -29,7 +29,7 @@ function trainingRowsOf(dataset: Counted): number {
 /** Returns the declared capacity, or else the true sizes rounded up. */
 export function publicSizes(dataset: Counted): Sizes {
 	const { capacity } = dataset;
-	const { heldOutRows } = unitsOf(dataset);
+	const { heldOutRows } = exactSizes(dataset);
 	if (capacity === undefined)
 		return { trainingRows: roundedCount(trainingRowsOf(dataset)), heldOutRows: roundedCount(heldOutRows) };
 	const heldOut = Math.floor(HELD_OUT_FRACTION * capacity);
@@ -64,7 +64,7 @@ export function minPublicSize(dataset: Counted): number {
 export function requireCapacity(dataset: RegisteredDataset): void {
 	const { capacity, persons } = dataset;
 	if (capacity === undefined) return;
-	const { heldOutRows, ...units } = unitsOf(dataset);
+	const { heldOutRows, ...units } = exactSizes(dataset);
 	const rows = units.trainingRows + heldOutRows;
 	const trainingRows = trainingRowsOf(dataset);
 	const declared = publicSizes({ trainingRows, heldOutRows, capacity });

@@ -174,7 +174,7 @@ export class JobDecisions {
 
 	#ownSize(spec: Judged["spec"]): number | undefined {
 		const { datasets, self } = this.#options;
-		return declaredSize(spec, datasets.offered(spec.data.set), self.peer);
+		return declaredSize(spec, datasets.forAdmission(spec.data.set), self.peer);
 	}
 
 	/**
@@ -187,7 +187,11 @@ export class JobDecisions {
 		const plan = await this.#parts.work.plan(spec, who, submitter);
 		if (who.largestSize === undefined) return plan;
 		requireMessageRoom(plan, limits.messageBytes);
-		const refusal = refusalByMemory({ spec, policy, dataset: (name) => datasets.offered(name) }, plan, who);
+		const refusal = refusalByMemory(
+			{ spec, policy, dataset: (name) => datasets.forAdmission(name) },
+			plan,
+			who,
+		);
 		if (refusal !== undefined) throw new AlthingError(refusal.code, refusal.reason);
 		return plan;
 	}
@@ -262,7 +266,7 @@ export class JobDecisions {
 			messageBytes: limits.messageBytes,
 			ledger: budgets.ledger,
 			plan: async (planned, who) => plan ?? this.#parts.work.plan(planned, who, submitter),
-			dataset: (name) => datasets.offered(name),
+			dataset: (name) => datasets.forAdmission(name),
 			jobId,
 			exactResults: () => this.#parts.exactResults(job),
 			submitter,

@@ -96,7 +96,7 @@ export class Protocols {
 	#circumstances(job: OpenJob, { records, ...link }: Given, known?: Participation): Circumstances {
 		const { charter, datasets, network } = this.#options;
 		// The plan and the chosen protocol reveal something about the size, so use the public size.
-		const own = datasets.offered(String((job.data as { readonly set?: unknown } | undefined)?.set));
+		const own = datasets.forAdmission(String((job.data as { readonly set?: unknown } | undefined)?.set));
 		const rules = charter();
 		const who = known ?? requireCharter(anyReading(job, own?.description, rules.members.length), rules);
 		const roundTrips = network

@@ -18,7 +18,7 @@ import type { Attachments, RoundOfJob } from "./attachments.ts";
 import { type HeldSplit, type HeldUnit, heldSplitOf } from "./heldRecords.ts";
 import type { Answering } from "./jobRequests.ts";
 import { JobThread } from "./jobThread.ts";
-import { requiredUnit, requireSame, unitMismatch } from "./requirements.ts";
+import { otherUnitError, requiredUnit, requireSame } from "./requirements.ts";
 
 /** The number of consecutive failed rounds after which an operator must intervene. */
 const MAX_FAILURES = 3;
@@ -104,7 +104,7 @@ export class AttachedJobs {
 	 */
 	async survey(name: string, split: HeldSplit, unit: HeldUnit): Promise<HeldSurvey> {
 		const { records } = await this.#attachments.require(name);
-		const mismatch = unitMismatch(unit, records);
+		const mismatch = otherUnitError(unit, records);
 		if (mismatch !== undefined) throw mismatch;
 		const { train, heldOut } = records.dealt(split);
 		return {
@@ -156,7 +156,7 @@ export class AttachedJobs {
 			);
 		if (this.#approvals.get(name)?.code === model.code) {
 			const attached = this.#attachments.of(name).attached;
-			return attached && unitMismatch(requiredUnit(spec), attached.records);
+			return attached && otherUnitError(requiredUnit(spec), attached.records);
 		}
 		const message = `trainer ${name} was approved on this node with different code than the job's (${model.code.slice(0, 12)}); review the code that the submitter published, then run \`althing trainer add\``;
 		return new AlthingError("trainer.not_approved", message, { code: model.code });

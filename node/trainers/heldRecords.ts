@@ -13,7 +13,6 @@ import { SipHash } from "../../crypto/primitives/sipHash.ts";
 import { sharedFloats } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import { OccurrenceCounter } from "../../src/data/occurrenceCounter.ts";
-import type { DatasetSchema } from "../../src/data/schema.ts";
 import { heldOutThreshold, type SplitDataset } from "../../src/data/split/partition.ts";
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 
@@ -49,11 +48,6 @@ const LEGACY_HELD_SPLIT = "raw/trainer";
 export function heldSplitName(unit: HeldUnit, earlier: string | undefined): string {
 	if (unit === "person") return "person/trainer";
 	return earlier === LEGACY_HELD_SPLIT ? LEGACY_HELD_SPLIT : "occurrences/trainer";
-}
-
-/** Returns the unit that a schema requires of a trainer. */
-export function heldUnitOf({ person }: Pick<DatasetSchema, "person">): HeldUnit {
-	return person === undefined ? "record" : "person";
 }
 
 export function heldSplitOf(dataset: {

@@ -1,17 +1,19 @@
 /** What a job or a dataset requires of an attached process, checked before the process is given any records. */
+
 import { AlthingError } from "../../crypto/error.ts";
+import { privacyUnitOf } from "../../src/data/schema.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { clipsExamples, personBounds } from "../../src/techniques/training/job/privacyChoice.ts";
 import type { Attached } from "./attachment.ts";
-import { type HeldRecords, type HeldUnit, heldUnitOf } from "./heldRecords.ts";
+import type { HeldRecords, HeldUnit } from "./heldRecords.ts";
 
 /** Returns the unit that a job requires of a trainer. */
 export function requiredUnit({ data, privacy }: ResolvedJobSpec): HeldUnit {
-	return personBounds(privacy) === undefined ? heldUnitOf(data.description) : "person";
+	return personBounds(privacy) === undefined ? privacyUnitOf(data.description) : "person";
 }
 
 /** Returns `trainer.other_unit` if the process did not state the required unit when it attached. */
-export function unitMismatch(required: HeldUnit, { unit }: HeldRecords): AlthingError | undefined {
+export function otherUnitError(required: HeldUnit, { unit }: HeldRecords): AlthingError | undefined {
 	if (unit === required) return undefined;
 	return new AlthingError(
 		"trainer.other_unit",
@@ -36,7 +38,7 @@ export function requireClipping({ unclipped }: Pick<Attached, "unclipped">): voi
  *   `trainer.other_unit`, `trainer.not_clipped`
  */
 export function requireSame(spec: ResolvedJobSpec, attached: Attached): void {
-	const mismatch = unitMismatch(requiredUnit(spec), attached.records);
+	const mismatch = otherUnitError(requiredUnit(spec), attached.records);
 	if (mismatch !== undefined) throw mismatch;
 	const { model, privacy } = spec;
 	const { layout, base, formerBase, clipsLayers } = attached;

@@ -145,6 +145,11 @@ export type Derivation = z.infer<typeof derivationSchema>;
 export type DatasetSchema = z.infer<typeof datasetSchemaShape>;
 export type EffectiveSchema = DatasetSchema & { readonly derivation: Derivation };
 
+/** Returns the unit of privacy that a schema requires. */
+export function privacyUnitOf({ person }: Pick<DatasetSchema, "person">): "record" | "person" {
+	return person === undefined ? "record" : "person";
+}
+
 export function isEffective(schema: DatasetSchema): schema is EffectiveSchema {
 	return schema.derivation !== undefined;
 }

@@ -29,7 +29,7 @@ export type ForecastThread = WorkerPool<ForecastTask, ForecastResult>;
 
 interface ForecastParts {
 	readonly store: Pick<Store, "collection">;
-	readonly datasets: Pick<Datasets, "offered" | "list">;
+	readonly datasets: Pick<Datasets, "forAdmission" | "list">;
 	readonly jobs: ReleasingJobs & Pick<AllJobs, "training">;
 	readonly thread: Pick<ForecastThread, "run">;
 }
@@ -126,7 +126,7 @@ export class Forecasts implements ForecastService {
 		const trainingRecords =
 			ofAll(records && maxTrainingRecords(records)) ??
 			statedRecords(spec, who.participants) ??
-			ofAll(this.#parts.datasets.offered(spec.data.set)?.trainingRows);
+			ofAll(this.#parts.datasets.forAdmission(spec.data.set)?.trainingRows);
 		return trainingRecords ? { spec, who, trainingRecords } : undefined;
 	}
 

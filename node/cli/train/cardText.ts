@@ -1,5 +1,7 @@
 /** The model card's statement of the whole command's privacy guarantee. */
+
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { privacyUnitOf } from "../../../src/data/schema.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Shares } from "./trainingJob.ts";
 
@@ -15,7 +17,7 @@ export function cardText(
 		shares.schema.epsilon > 0
 			? `Kinds, bounds, categories and classes were measured with differential privacy for epsilon ${figure(shares.schema.epsilon)}, except those that the operator declared as public.`
 			: "The schema (kinds, bounds, categories and classes) was declared as public or registered earlier, and this epsilon does not cover it.";
-	const unit = person === undefined ? "record" : "person";
+	const unit = privacyUnitOf({ person });
 	return [
 		`Trained by althing train for epsilon ${epsilon}${unit === "person" ? " per person" : ""} at delta ${delta} in all; the table below has the training's part.`,
 		schema,

@@ -7,6 +7,7 @@ import { resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../../../src/data/derivation/derivationText.ts";
+import { privacyUnitOf } from "../../../src/data/schema.ts";
 import type { AccountUnit } from "../../../src/privacy/budget/records.ts";
 import type { ShownMetrics } from "../../../src/techniques/training/evaluation/metricText.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -128,7 +129,7 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 		job,
 		dataset,
 		files,
-		unit: schema.person === undefined ? "record" : "person",
+		unit: privacyUnitOf(schema),
 		rowsPerPerson: spec.privacy.rowsPerPerson as number | undefined,
 		cohort: schema.derivation && { size: Math.round(size.rows), facts: derivationFacts(schema) },
 		epsilon: spent,

@@ -1,7 +1,9 @@
 /** RPC views of published schemas. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { OfferList } from "../../../protocols/offers/offerList.ts";
 import type { RegisteredSchema } from "../../../src/data/schema.ts";
+import { privacyUnitOf } from "../../../src/data/schema.ts";
 import { schemaDifferences, schemaParts } from "../../../src/data/schemaDifferences.ts";
 import type { FederationDatasets } from "../../api/data/offers.ts";
 import { looksMeasured } from "../measuring/measuredSchema.ts";
@@ -55,7 +57,7 @@ export function comparedDatasets(
 					...member,
 					published: !member.self || published.has(name),
 					...(member.self && looksMeasured(schema) && { warning: MEASURED_WARNING }),
-					unit: schema.person === undefined ? "record" : "person",
+					unit: privacyUnitOf(schema),
 					differences: schemaDifferences(reference.schema, schema),
 					...(only === undefined ? {} : { schema }),
 				})),

@@ -19,17 +19,17 @@ import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 import { type RegisteredDataset, splitKind } from "../registered.ts";
 import type { StreamSettings } from "../sources/location.ts";
 
-export interface StreamOffer {
+export interface StreamNeeds {
 	/** The memory that a job needs for its records. */
 	readonly bytes: number;
 	/** Returns the reason why a job cannot be streamed, if any. */
 	refusal(passes: Passes): AlthingError | undefined;
 }
 
-export function streamOffer(
+export function streamNeeds(
 	dataset: RegisteredDataset & Pick<OwnRecords, "publicRows">,
 	{ batchMemoryMiB, engineMemoryMiB }: StreamSettings,
-): StreamOffer {
+): StreamNeeds {
 	const { name, trainingRows, heldOutRows } = dataset;
 	// The kind of split is public. Whether any rows repeat is not.
 	const counting = splitKind(dataset) === "occurrences" ? counterBytes(trainingRows + heldOutRows) : 0;

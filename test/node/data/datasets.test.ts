@@ -221,7 +221,7 @@ it("reads only the keys of a streamed dataset", { tags: "slow" }, async () => {
 	};
 	expect(await summed(columns[0] as string)).toMatchObject({ keys: 1000, records: 61 });
 	await expect(summed("no such")).rejects.toMatchObject({ code: "psi.no_column" });
-	const { stream } = datasets.offered("keyed")!;
+	const { stream } = datasets.forAdmission("keyed")!;
 	expect(stream?.refusal({ kind: "keys" })).toBeUndefined();
 	expect(stream?.refusal({ kind: "none", because: "" })).toMatchObject({ code: "data.cannot_stream" });
 });

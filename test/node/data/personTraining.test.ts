@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import { JobStream } from "../../../node/data/streaming/jobStream.ts";
-import { streamOffer } from "../../../node/data/streaming/offer.ts";
+import { streamNeeds } from "../../../node/data/streaming/offer.ts";
 import { PersonEvaluation } from "../../../node/data/streaming/personEvaluation.ts";
 import { batchOfExamples } from "../../../src/data/batches/exampleBatches.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
@@ -178,7 +178,7 @@ it("refuses FedNova on a streamed dataset by its rows, or with noise whatever th
 		};
 		const spec = visitsJob({}, { ...keys, privacy });
 		const dataset = { ...base.job.records, name: "visits", trainingRows: 100, heldOutRows: 25, publicRows };
-		return streamOffer(dataset as never, SETTINGS).refusal(roundPasses(spec, planTraining(spec, WHO)))?.code;
+		return streamNeeds(dataset as never, SETTINGS).refusal(roundPasses(spec, planTraining(spec, WHO)))?.code;
 	};
 	expect(refusal({ mechanism: "none" }, 1000)).toBeUndefined();
 	expect(refusal({ mechanism: "none" }, 1e8)).toBe("data.cannot_stream");

@@ -8,7 +8,7 @@ import { Datasets } from "../../../node/data/datasets.ts";
 import { publicSizes } from "../../../node/data/publicSize.ts";
 import { registeredSchema, splitIdOf } from "../../../node/data/registered.ts";
 import { openLocation } from "../../../node/data/sources/openLocation.ts";
-import { streamOffer } from "../../../node/data/streaming/offer.ts";
+import { streamNeeds } from "../../../node/data/streaming/offer.ts";
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { passOver } from "../../../src/data/batches/streamedPass.ts";
@@ -232,7 +232,7 @@ describe("registering", () => {
 
 	it("memory for counting is reserved only where the split counts", () => {
 		const bytesOf = (split: string) =>
-			streamOffer({ ...datasets.require("old"), split, trainingRows: 4e6, heldOutRows: 1e6 }, SETTINGS).bytes;
+			streamNeeds({ ...datasets.require("old"), split, trainingRows: 4e6, heldOutRows: 1e6 }, SETTINGS).bytes;
 		expect((bytesOf("occurrences/0") - bytesOf("raw/0")) / 2 ** 20).toBe(192);
 	});
 

@@ -78,7 +78,7 @@ async function openNode(self: SigningKey, records: number) {
 			technique: "tally",
 			datasets: {
 				get: () => dataset,
-				offered: () => dataset,
+				forAdmission: () => dataset,
 				streamed: () => undefined,
 				requireUnchanged: async () => {},
 				records: async () => ({ rows: records }),

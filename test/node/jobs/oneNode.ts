@@ -100,7 +100,7 @@ export class OneNode {
 			} as never,
 			datasets: {
 				get: () => undefined,
-				offered: () => (this.hasData ? OFFERED : undefined),
+				forAdmission: () => (this.hasData ? OFFERED : undefined),
 				streams: { forget: async () => {} },
 				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
 			} as never,

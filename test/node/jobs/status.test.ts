@@ -68,7 +68,7 @@ async function openNode(self: SigningKey) {
 		gatherMs: 60_000,
 		datasets: {
 			get: () => dataset,
-			offered: () => dataset,
+			forAdmission: () => dataset,
 			streamed: () => undefined,
 			requireUnchanged: async () => {},
 			records: async () => ({ rows: 10 }),

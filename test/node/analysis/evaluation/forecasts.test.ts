@@ -65,7 +65,10 @@ function trained(accuracy: number, round = 3): JobDetail {
 function forecasts(completed: JobDetail[] = [], run = performForecast): Forecasts {
 	return new Forecasts({
 		store,
-		datasets: { offered: () => undefined, list: async () => [{ name: "doses", path: privateFile } as never] },
+		datasets: {
+			forAdmission: () => undefined,
+			list: async () => [{ name: "doses", path: privateFile } as never],
+		},
 		thread: { run },
 		jobs: {
 			training: async (request) => ({

@@ -76,7 +76,7 @@ it("shows others nothing of a person with 1,000 rows", { tags: "slow" }, async (
 		const caller = { tokenId: "t", tokenName: "t", role: "data_scientist" } as const;
 		const context: CallContext = { caller, signal: new AbortController().signal };
 		const { addedAt: _, ...shown } = withRoundedCounts(await datasets.show({ name: "large" }, context));
-		const { trainingRows, heldOutRows, stream } = datasets.offered("large")!;
+		const { trainingRows, heldOutRows, stream } = datasets.forAdmission("large")!;
 		const entry = dataUsed(datasets.require("large"), "job", {});
 		return { shown, trainingRows, heldOutRows, stream, entry, total: datasets.totalRecords() };
 	};
@@ -88,7 +88,7 @@ it("shows others nothing of a person with 1,000 rows", { tags: "slow" }, async (
 		summary: { persons: { count: 301, medianRows: 2, maxRows: 1000 } },
 	});
 	expect(units.get("large")).toBe("person");
-	expect(datasets.offered("large")!.publicRows).toBe(1600);
+	expect(datasets.forAdmission("large")!.publicRows).toBe(1600);
 	const { train, heldOut } = await datasets.parts("large");
 	expect([personCount(train) + personCount(heldOut), personCount(await datasets.records("large"))]).toEqual([
 		301, 301,
@@ -159,6 +159,6 @@ it("leaves streaming to the operator, and counts persons against the capacity", 
 	await expect(add("streamed", lines)).rejects.toMatchObject({ code: "data.needs_stream" });
 	await expect(add("streamed", lines, { stream: true, capacity: 49 })).rejects.toThrow(/has 50 persons/);
 	expect(await add("streamed", lines, { stream: true })).toMatchObject({ streamed: true, persons: 50 });
-	const { trainingRows, heldOutRows } = datasets.offered("streamed")!;
+	const { trainingRows, heldOutRows } = datasets.forAdmission("streamed")!;
 	expect([50, 60]).toContain(trainingRows + heldOutRows);
 });

@@ -151,7 +151,7 @@ export class ComputingNodes {
 			technique,
 			datasets: {
 				get,
-				offered: get,
+				forAdmission: get,
 				streamed: () => undefined,
 				requireUnchanged: async () => {},
 				records: async (name: string) => data[name]?.dataset,

@@ -87,7 +87,7 @@ async function openNode(self: SigningKey, place: number) {
 			pool: { tell() {}, run: working(place === 0) } as never,
 			datasets: {
 				get: () => dataset,
-				offered: () => dataset,
+				forAdmission: () => dataset,
 				streamed: () => undefined,
 				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
 				requireUnchanged: async () => {},

@@ -94,7 +94,7 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 			},
 			limits: { messageBytes: 2 ** 26 },
 			budgets: { ledger: { account: () => ({}), affords: () => true } },
-			datasets: { offered: () => ({ trainingRows: 100, heldOutRows: 0, description }) },
+			datasets: { forAdmission: () => ({ trainingRows: 100, heldOutRows: 0, description }) },
 		} as never,
 		{
 			work: { plan: async (planned: never, who: never) => planJob(planned, who) },
