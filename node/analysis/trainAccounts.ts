@@ -31,7 +31,7 @@ import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts
 import { publicSizes, withPublicSizes } from "../data/publicSize.ts";
 import { locationOf, type RegisteredDataset } from "../data/registered.ts";
 import { requireUnchanged } from "../data/sources/location.ts";
-import { streamNeeds } from "../data/streaming/offer.ts";
+import { streamNeeds } from "../data/streaming/needs.ts";
 import { judgeJob, type Planner, requireCharter } from "../jobs/admission/acceptance.ts";
 import { costsOf, refusalByBudget } from "../jobs/admission/budgetOutlook.ts";
 import { ownCharter } from "../jobs/singleOrganization.ts";

@@ -7,7 +7,7 @@ import type { AttachedJobs } from "../trainers/attachedJobs.ts";
 import type { StreamingConfig } from "./firstReading.ts";
 import { withPublicSizes } from "./publicSize.ts";
 import { type RegisteredDataset, trainerOf } from "./registered.ts";
-import { type StreamNeeds, streamNeeds } from "./streaming/offer.ts";
+import { type StreamNeeds, streamNeeds } from "./streaming/needs.ts";
 
 export interface AdmissionView extends RegisteredDataset, Pick<OwnRecords, "publicRows"> {
 	/** Present unless the dataset is held in memory. */

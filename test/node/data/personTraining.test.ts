@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import { JobStream } from "../../../node/data/streaming/jobStream.ts";
-import { streamNeeds } from "../../../node/data/streaming/offer.ts";
+import { streamNeeds } from "../../../node/data/streaming/needs.ts";
 import { PersonEvaluation } from "../../../node/data/streaming/personEvaluation.ts";
 import { batchOfExamples } from "../../../src/data/batches/exampleBatches.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";

@@ -8,7 +8,7 @@ import { Datasets } from "../../../node/data/datasets.ts";
 import { publicSizes } from "../../../node/data/publicSize.ts";
 import { registeredSchema, splitIdOf } from "../../../node/data/registered.ts";
 import { openLocation } from "../../../node/data/sources/openLocation.ts";
-import { streamNeeds } from "../../../node/data/streaming/offer.ts";
+import { streamNeeds } from "../../../node/data/streaming/needs.ts";
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { passOver } from "../../../src/data/batches/streamedPass.ts";

@@ -17,11 +17,11 @@ import type { Evaluation } from "../../../learning/trainer.ts";
 import { PARTITIONS } from "../../../privacy/budget/records.ts";
 import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
 import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
+import { releaseEvent, type SitesChoice, sitesOf } from "../../../privacy/planning/severalSites.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { slackEpsilon } from "../../../privacy/slack.ts";
 import { LOSS_BOUND, metricsOf, type RoundMetrics } from "./metrics.ts";
-import { releaseEvent, type SitesChoice, sitesOf } from "./severalSites.ts";
 
 const SUMS = 3;
 /** The vector is [ three fine sums | the same three on the coarse grid ]. */

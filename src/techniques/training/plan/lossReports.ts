@@ -12,8 +12,13 @@ import type { Trainer } from "../../../learning/trainer.ts";
 import type { PrivacyEvent } from "../../../privacy/accounting/events.ts";
 import { sigmaFor } from "../../../privacy/integerNoise.ts";
 import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
+import {
+	calibrateEvaluations,
+	releaseEvent,
+	type SitesChoice,
+	sitesOf,
+} from "../../../privacy/planning/severalSites.ts";
 import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
-import { calibrateEvaluations, releaseEvent, type SitesChoice, sitesOf } from "../evaluation/severalSites.ts";
 import { NO_IDEA } from "../selection/history.ts";
 
 interface ReportingJob {

@@ -17,6 +17,12 @@ import { knownShares, type Participation } from "../../../jobs/participation.ts"
 import { composed, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
 import { PARTITIONS } from "../../../privacy/budget/records.ts";
 import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
+import {
+	calibrateEvaluations,
+	calibrateSteps,
+	releaseEvent,
+	sitesOf,
+} from "../../../privacy/planning/severalSites.ts";
 import { DELTA_RESERVE, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
 import { divideEvaluationBudget, isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import {
@@ -24,12 +30,6 @@ import {
 	finalCharges,
 	planFinalEvaluation,
 } from "../../training/evaluation/finalEvaluation.ts";
-import {
-	calibrateEvaluations,
-	calibrateSteps,
-	releaseEvent,
-	sitesOf,
-} from "../../training/evaluation/severalSites.ts";
 import { reportCharges } from "../../training/plan/charges.ts";
 import {
 	planReports,

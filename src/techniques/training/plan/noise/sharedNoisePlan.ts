@@ -10,6 +10,12 @@ import { composed, selfComposed } from "../../../../privacy/accounting/events.ts
 import { cycleOf, participationReach } from "../../../../privacy/correlatedNoise/strategy.ts";
 import { type EncodingPlan, type EncodingRequest, planEncoding } from "../../../../privacy/fixedPoint.ts";
 import { largestNoiseMultiplier, planNoiseShares } from "../../../../privacy/noiseShares.ts";
+import {
+	calibrateEvaluations,
+	calibrateSteps,
+	calibrateTraining,
+	releaseEvent,
+} from "../../../../privacy/planning/severalSites.ts";
 import { accountedDelta, DELTA_RESERVE } from "../../../../privacy/slack.ts";
 import { ROUNDING_TAIL } from "../../../../privacy/stochasticRounding.ts";
 import {
@@ -17,12 +23,6 @@ import {
 	type EvaluationBudget,
 	releasesEvaluations,
 } from "../../evaluation/evaluationBudget.ts";
-import {
-	calibrateEvaluations,
-	calibrateSteps,
-	calibrateTraining,
-	releaseEvent,
-} from "../../evaluation/severalSites.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import { levelOf, type ScheduledLevel, scheduledLevels } from "../../job/noiseSchedule.ts";
 import type { SharedNoise } from "../../job/privacyChoice.ts";

@@ -7,9 +7,9 @@
  * Each node splits its data with its own key, so for s > 1 a person can be in the training set at one node and in the
  * test set at another. Training and evaluation then compose sequentially, and share the job's epsilon.
  */
-import { calibrate, calibrateNoiseMultiplier, roundEvent } from "../../../privacy/accounting/calibration.ts";
-import { composed, gaussian, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
-import { accountedDelta } from "../../../privacy/slack.ts";
+import { calibrate, calibrateNoiseMultiplier, roundEvent } from "../accounting/calibration.ts";
+import { composed, gaussian, type PrivacyEvent, selfComposed } from "../accounting/events.ts";
+import { accountedDelta } from "../slack.ts";
 
 /** The keys of `privacy` that the functions below read. */
 export interface SitesChoice {
