@@ -3,7 +3,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { effectiveSchema } from "../data/derivation/effectiveSchema.ts";
 import type { DerivationKeys } from "../data/features/derivationKeys.ts";
 import type { DatasetSchema } from "../data/schema.ts";
-import { otherKeyThanPerson } from "../jobs/keyedPersons.ts";
+import { unfitPersons } from "../jobs/keyedPersons.ts";
 import { choiceAt } from "../jobs/keys/columnChoices.ts";
 import type { OwnRecords, Unfit } from "../jobs/ownRecords.ts";
 import type { Specification } from "../jobs/specification.ts";
@@ -55,7 +55,5 @@ export function unfitFor(spec: Specification, own: OwnRecords): Unfit | undefine
 			reason: `the job's cohort or columns do not fit dataset ${set} here: ${problem}`,
 		};
 	}
-	return (
-		otherKeyThanPerson(traitsOf(spec), set, own) ?? techniqueOf(spec).unfit(spec, { ...own, description })
-	);
+	return unfitPersons(traitsOf(spec), set, own) ?? techniqueOf(spec).unfit(spec, { ...own, description });
 }

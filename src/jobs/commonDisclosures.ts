@@ -122,7 +122,7 @@ const SUBMITTER_OR_OTHER: Audience = {
  * @param hub the hub's audience, if the job is more specific than the default
  */
 export function alignmentItems(
-	{ fewest, maximumRecords }: Alignment,
+	{ fewest, maximumRecords, oneRowPerPerson }: Alignment,
 	hub = SUBMITTER_OR_OTHER,
 ): DisclosedItem[] {
 	const assumes = [
@@ -133,10 +133,11 @@ export function alignmentItems(
 		NO_FALSE_LIST,
 		NO_RESTART,
 	];
+	const drawn = oneRowPerPerson ? "; each organization uses one row of each person, drawn at random" : "";
 	return [
 		{
 			id: "intersection",
-			what: "which of your records all other participants with data also hold, and how many",
+			what: `which of your records all other participants with data also hold, and how many${drawn}`,
 			to: PARTICIPANTS,
 			protection: { kind: "exact", minimumRecords: fewest },
 			assumes,

@@ -34,5 +34,9 @@ export interface FootprintFacts {
 	readonly columns: number;
 	/** The number of local records, in the training and test sets together. */
 	readonly rows: number;
+	/** The public number of records in a list of local keys, even if the dataset is streamed. Defaults to `rows`. */
+	readonly listedRecords?: number;
+	/** Whether each of those records is a person. */
+	readonly listsPersons?: boolean;
 	readonly participants: number;
 }

@@ -37,26 +37,32 @@ export function keyedGuarantee({
 
 /**
  * Refuses a dataset in which one person can have several keys. Noise would not cover them, and an alignment's minimum
- * would count that person several times.
+ * would count that person several times. Also refuses to draw rows unless the signed job says so, because the other
+ * participants cannot see this schema.
  */
-export function otherKeyThanPerson(
+export function unfitPersons(
 	{ promise, alignment, comparesKeys }: JobTraits,
 	set: string,
 	{ description }: Pick<OwnRecords, "description">,
 ): Unfit | undefined {
 	const { key, person } = description;
-	if (!comparesKeys || key === undefined || person === undefined || isKeyedByPerson(description))
-		return undefined;
+	if (!comparesKeys || key === undefined || person === undefined) return undefined;
 	if (promise === undefined && alignment === undefined) return undefined;
+	if (!isKeyedByPerson(description))
+		return {
+			code: "policy.unit",
+			reason: `this job counts each key once, so the key of dataset ${set} must be its person column. Register it with the same column as \`key\` and \`person\``,
+		};
+	if (promise !== undefined || alignment?.oneRowPerPerson) return undefined;
 	return {
 		code: "policy.unit",
-		reason: `this job counts each key once, so the key of dataset ${set} must be its person column. Register it with the same column as \`key\` and \`person\``,
+		reason: `dataset ${set} may have several rows per person here, and this job joins only one. Add \`data.oneRowPerPerson: true\` to draw it at random`,
 	};
 }
 
 /**
  * Returns the public number of records to which a list of keys is padded. It counts rows only for a key other than
- * the person, which {@link otherKeyThanPerson} leaves to exact intersections.
+ * the person, which {@link unfitPersons} leaves to exact intersections.
  */
 export function listedRecords({
 	description,

@@ -159,6 +159,8 @@ export interface Alignment {
 	readonly fewest: number;
 	/** The maximum number of records at one organization. */
 	readonly maximumRecords: number;
+	/** Whether the job states that it uses one random row of each person. */
+	readonly oneRowPerPerson?: true;
 }
 
 /**

@@ -7,13 +7,15 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ExactDisclosureRule } from "../../../protocols/federation/charter/rules.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
-import { ownChoice, unfitFor } from "../../../src/catalog/ownSchema.ts";
+import { ownChoice, shownSchema, unfitFor } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { disclosureOf, queryEpsilonOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
+import { isKeyedByPerson } from "../../../src/data/features/keyColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { exactItems } from "../../../src/jobs/disclosure.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
 import {
 	type UnitRule,
 	unitMismatch,
@@ -334,18 +336,29 @@ function rowsToLoad({
 }
 
 export function refusalByMemory(
-	{ spec, policy, dataset: registered }: Pick<Judgement, "spec" | "policy" | "dataset">,
+	{
+		spec,
+		policy,
+		dataset: registered,
+		self,
+		submitter,
+	}: Pick<Judgement, "spec" | "policy" | "dataset"> & Partial<Pick<Judgement, "self" | "submitter">>,
 	plan: JobPlan,
 	{ participants }: Participation,
 ): Refusal | undefined {
 	const dataset = registered(spec.data.set);
 	const { stream, description: own } = dataset ?? {};
-	const description = own && (spec.data.description ?? own);
+	const participant = { submitted: submitter === self, ...(self && { peer: self }) };
+	const description = own && shownSchema(spec, { ...participant, description: own });
 	const unfed = stream?.refusal(plan.passes);
 	if (unfed !== undefined) return refusalBy(unfed, "data.cannot_stream");
 	const rows = dataset === undefined || stream !== undefined ? 0 : rowsToLoad(dataset);
 	const columns = description === undefined ? 0 : inputCount(description);
-	const bytes = plan.footprintBytes({ rows, columns, participants }) + (stream?.bytes ?? 0);
+	const list = dataset && {
+		listedRecords: listedRecords(dataset),
+		listsPersons: isKeyedByPerson(dataset.description),
+	};
+	const bytes = plan.footprintBytes({ rows, columns, participants, ...list }) + (stream?.bytes ?? 0);
 	const allowed = policy.maximumMemoryMiB * 2 ** 20;
 	if (bytes <= allowed) return undefined;
 	return refuse(

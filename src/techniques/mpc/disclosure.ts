@@ -8,7 +8,7 @@ import {
 	protectionOf,
 } from "../../jobs/commonDisclosures.ts";
 import { ASSUMPTIONS, type Audience, type DisclosedItem, type Disclosure } from "../../jobs/disclosure.ts";
-import { alignmentOf } from "../psi/alignment.ts";
+import { type AlignedData, alignmentOf } from "../psi/alignment.ts";
 import { garbledProgramOf } from "./garbled/plan.ts";
 import { JOINED_COLUMN_CHECKS } from "./programs/regression/joinedColumns.ts";
 import { followsSizes, recordCaps } from "./recordCaps.ts";
@@ -130,11 +130,9 @@ function outputItems(
  * Returns the disclosures of the PSI that precedes a computation. Participants without columns do not take
  * part in it.
  */
-export function joinItems(data: {
-	readonly records: number;
-	readonly maximumRecords?: number | undefined;
-	readonly from?: readonly string[] | undefined;
-}): DisclosedItem[] {
+export function joinItems(
+	data: AlignedData & { readonly from?: readonly string[] | undefined },
+): DisclosedItem[] {
 	const items = alignmentItems(alignmentOf({ data })).map((item) =>
 		item.id === "intersection" ? { ...item, to: audienceOf(data.from) } : item,
 	);

@@ -15,6 +15,7 @@ import {
 	contributionKeys,
 } from "../../jobs/keys/contributionBounds.ts";
 import { describedData } from "../../jobs/keys/describedRecords.ts";
+import { oneRowPerPerson } from "../psi/alignment.ts";
 import { ALL_PROGRAMS } from "./allPrograms.ts";
 import { ALL_GARBLED_PROGRAMS } from "./garbled/allPrograms.ts";
 import type { Program, ProgramChoice } from "./program.ts";
@@ -93,6 +94,7 @@ const sharedJobSchema = z.strictObject({
 			.describe(
 				"with data.records: a public upper bound on each organization's number of records; 1000000 by default",
 			),
+		oneRowPerPerson,
 		at: cohortKeys.at.describe(
 			"with data.records: cohorts and derived columns for single organizations, by peer ID. data.where and data.derive apply at every organization with records",
 		),
@@ -161,11 +163,11 @@ export function requireConsistent(spec: MpcJob, where: string): MpcJob {
 	};
 	const contradiction = boundsContradiction(spec);
 	if (contradiction !== undefined) refuse(contradiction);
-	const { records, maximumRecords } = spec.data;
+	const { records, maximumRecords, at, oneRowPerPerson } = spec.data;
 	if (records === undefined) {
-		if (maximumRecords !== undefined || spec.keys !== undefined || spec.data.at !== undefined)
+		if ((maximumRecords ?? spec.keys ?? at ?? oneRowPerPerson) !== undefined)
 			refuse(
-				"data.at, data.maximumRecords and keys apply only to vertically partitioned data. Set data.records too, or leave them out",
+				"data.at, data.maximumRecords, data.oneRowPerPerson and keys apply only to vertically partitioned data. Set data.records too, or leave them out",
 			);
 		return spec;
 	}

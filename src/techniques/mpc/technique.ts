@@ -101,8 +101,7 @@ function readsAllFeatures(spec: MpcJob): boolean {
 }
 
 function alignmentOf({ data, keys }: MpcJob): Alignment {
-	const { records = 0, maximumRecords } = data;
-	return alignmentFor({ data: { records, maximumRecords }, keys });
+	return alignmentFor({ data: { ...data, records: data.records ?? 0 }, keys });
 }
 
 /** Checks whether the local dataset suits a job over vertically partitioned data. */

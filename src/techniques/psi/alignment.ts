@@ -14,20 +14,36 @@ export const maximumRecords = z
 	.optional()
 	.describe("A public upper bound on the number of records at each organization. Defaults to 1,000,000.");
 
+/** The schema of `data.oneRowPerPerson`. */
+export const oneRowPerPerson = z
+	.literal(true)
+	.optional()
+	.describe(
+		"Joins one row of each person, which each organization draws at random and independently of the others. A job without noise requires it if any schema names a `person`. With noise, `privacy.unit: person` implies it.",
+	);
+
 export const alignedKeys = keysSchema
 	.optional()
 	.describe(
 		"How keys are normalized before they are compared. Without this section, case, accents and punctuation are significant, but 101.0 equals 101. Keys that normalization merges within one organization never match.",
 	);
 
+/** The keys under `data` that decide an alignment. */
+export interface AlignedData {
+	readonly records: number;
+	readonly maximumRecords?: number | undefined;
+	readonly oneRowPerPerson?: true | undefined;
+}
+
 export function alignmentOf({
 	data,
 	keys = KEYS_AS_WRITTEN,
 }: {
-	readonly data: { readonly records: number; readonly maximumRecords?: number | undefined };
+	readonly data: AlignedData;
 	readonly keys?: SingleKeyForms | undefined;
 }): Alignment {
-	return { keys, fewest: data.records, maximumRecords: data.maximumRecords ?? MAX_RECORDS };
+	const { records: fewest, maximumRecords = MAX_RECORDS, oneRowPerPerson } = data;
+	return { keys, fewest, maximumRecords, ...(oneRowPerPerson && { oneRowPerPerson }) };
 }
 
 /**

@@ -141,6 +141,9 @@ const TRANSFER_BYTES = 180;
 /** The memory per record and other party with `atLeast`: OPRF values and a share in a table. */
 const PART_BYTES = 60;
 
+/** The memory per person in lists/keyBlocks.ts: a map entry, a key, a position and a value. */
+const PERSON_BYTES = 150;
+
 function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
 	const event = noise === null ? undefined : eventOf(noise.sigma, stepsOf(spec));
 	return {
@@ -166,7 +169,8 @@ function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
 					})),
 		total: event === undefined ? [] : PARTITIONS.map((partition) => ({ partition, event })),
 		// A participant without records only observes.
-		footprintBytes: ({ rows }) => {
+		footprintBytes: ({ rows, listedRecords: records = rows, listsPersons }) => {
+			if (records === 0) return 0;
 			const { protocol, data, results } = spec;
 			const parts = results.atLeast === undefined ? 0 : who.participants;
 			const inMemory = {
@@ -174,14 +178,23 @@ function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
 				ristretto255: 0,
 				published_set: 0,
 				oblivious_transfer: maxKeyCount(spec) * TRANSFER_BYTES,
-				shares_of_zero: comparisonBytes(rows, data.maximumRecords) + parts * rows * PART_BYTES,
+				shares_of_zero: comparisonBytes(records, data.maximumRecords) + parts * records * PART_BYTES,
 			};
-			return rows === 0 ? 0 : MEMORY_BYTES + inMemory[protocol];
+			// A streamed dataset has no rows in memory, and admission adds the memory of its reader.
+			return (
+				(rows === 0 ? 0 : MEMORY_BYTES) + (listsPersons ? records * PERSON_BYTES : 0) + inMemory[protocol]
+			);
 		},
 		messageBytes: 0,
 		passes: { kind: "keys" },
 		mechanism: () => ({ ...noise, privacyUnit: traits(spec).promise?.person ? "person" : "record" }),
 	};
+}
+
+/** Categories and dates are stored as numbers too, but their sum means nothing. */
+function canBeSummed({ features }: OwnRecords["description"], column: string): boolean {
+	const kind = columnsOf(features).find(({ name }) => name === column)?.kind;
+	return kind === "number" || kind === "yes-no";
 }
 
 function unfit(spec: PsiJob, own: OwnRecords): Unfit | undefined {
@@ -197,12 +210,11 @@ function unfit(spec: PsiJob, own: OwnRecords): Unfit | undefined {
 			reason: `the job's keys have ${keys.fields.length} fields: dataset ${data.set} needs as many key columns here, or one key column and keys.separator`,
 		};
 	const summed = results.value?.of === peer ? results.value?.column : undefined;
-	if (
-		summed !== undefined &&
-		description.derivation &&
-		!columnsOf(description.features).some(({ name }) => name === summed)
-	)
-		return { code: "psi.no_column", reason: `dataset ${data.set} has no column "${summed}" here to add up` };
+	if (summed !== undefined && description.derivation && !canBeSummed(description, summed))
+		return {
+			code: "psi.no_column",
+			reason: `dataset ${data.set} has no numeric column "${summed}" here to add up`,
+		};
 	const records = listedRecords(own);
 	if (records > data.maximumRecords)
 		return {

@@ -10,7 +10,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { keyedUnitKeys } from "../../jobs/keyedPersons.ts";
 import { modelColumnKeys, requireValidChoices } from "../../jobs/keys/columnChoices.ts";
 import { jobDescription, jobName, minimumSurvivors, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
-import { alignedKeys, maximumRecords } from "../psi/alignment.ts";
+import { alignedKeys, maximumRecords, oneRowPerPerson } from "../psi/alignment.ts";
 
 const norm = z.number().positive().max(1e3);
 const rate = z.number().positive().max(100);
@@ -30,6 +30,7 @@ export const verticalJobSchema = z.strictObject({
 				"The number of records in an epoch. The job ends if the intersection is smaller. If it is larger, the epochs rotate through it. An epoch's privacy cost does not depend on this number.",
 			),
 		maximumRecords,
+		oneRowPerPerson,
 		classes: z
 			.array(z.string().min(1).max(200))
 			.min(2)

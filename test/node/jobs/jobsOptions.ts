@@ -35,7 +35,7 @@ export function jobsOptions({
 	Partial<Omit<JobsOptions, "charter">>): JobsOptions {
 	return {
 		of: "federation",
-		pool: { tell() {}, run: onThisThread } as never,
+		pool: { tell() {}, run: (task: WorkerTask) => onThisThread(task) } as never,
 		siteStates: new LocalStates(own.store, own.self.peer),
 		startingModels: {} as never,
 		evaluatedModels: { withDerivation: async (spec: unknown) => spec } as never,

@@ -1,6 +1,6 @@
 /** Persons, cohorts and derived columns in jobs that compare keys, as far as schemas and public sizes decide. */
 import { describe, expect, it } from "vitest";
-import { requireCharter } from "../../../node/jobs/admission/acceptance.ts";
+import { type JobPolicy, refusalByMemory, requireCharter } from "../../../node/jobs/admission/acceptance.ts";
 import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
 import { ownSchema, unfitFor } from "../../../src/catalog/ownSchema.ts";
 import { checkAnyJob } from "../../../src/catalog/specification.ts";
@@ -9,6 +9,7 @@ import { MAX_DERIVATION_LENGTH } from "../../../src/data/features/derivationKeys
 import { registeredSchemaShape } from "../../../src/data/schema.ts";
 import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
 import { charter, keys } from "../../node/jobs/judging.ts";
+import { planJob } from "../catalog/jobPlan.ts";
 
 const [us, them, third] = keys.map(({ peer }) => peer) as [string, string, string];
 const NOISE = { mechanism: "site_gaussian", epsilon: 1, delta: 1e-6, unit: "person" };
@@ -29,6 +30,16 @@ const trees = (data: object = {}) =>
 		data: { set: "visits", records: 50, classes: ["no", "yes"], ...data },
 		model: { kind: "boosted_trees" },
 		privacy: NOISE,
+	});
+
+const split = (data: object = {}) =>
+	checkAnyJob({
+		name: "split",
+		technique: "vertical_learning",
+		data: { set: "visits", records: 100, classes: ["no", "yes"], ...data },
+		model: { kind: "split_logistic_regression" },
+		training: { epochs: 1 },
+		privacy: { mechanism: "none" },
 	});
 
 function own(ids: object = { key: "patient", person: "patient" }) {
@@ -55,6 +66,18 @@ describe("persons", () => {
 		expect(unfitFor(psi({ maximumRecords: 100 }), own())).toBeUndefined();
 		expect(unfitFor(psi({ maximumRecords: 99 }), own())?.code).toBe("psi.too_many_records");
 		expect(unfitFor(psi({ maximumRecords: 4999 }), byVisit)?.code).toBe("psi.too_many_records");
+	});
+
+	it("have a row drawn without noise only if the job and its statement say so", () => {
+		const drawing = split({ oneRowPerPerson: true });
+		expect(unfitFor(split(), own())?.reason).toContain("data.oneRowPerPerson");
+		expect(unfitFor(split(), own({ key: "patient" }))).toBeUndefined();
+		expect(unfitFor(drawing, own())).toBeUndefined();
+		expect(unfitFor(drawing, byVisit)?.reason).toContain("must be its person column");
+		const namesDraw = [split(), drawing].map((job) =>
+			disclosureOf(job).items.some(({ what }) => what.includes("drawn at random")),
+		);
+		expect(namesDraw).toEqual([false, true]);
 	});
 
 	it("are protected at one organization only", () => {
@@ -129,8 +152,20 @@ describe("cohorts and columns", () => {
 		expect(unfitFor(mpc({ records: 50 }), own({ key: "visit", person: "patient" }))?.code).toBe(
 			"policy.unit",
 		);
+		expect(unfitFor(mpc({ records: 50 }), own())?.reason).toContain("data.oneRowPerPerson");
+		expect(unfitFor(mpc({ records: 50, oneRowPerPerson: true }), own())).toBeUndefined();
 		expect(() => mpc({})).toThrow("data.at");
+		expect(() => mpc({ at: undefined, oneRowPerPerson: true })).toThrow("data.oneRowPerPerson");
 		expect(() => mpc({ records: 50, label: "age" })).toThrow("data.label");
+	});
+
+	it("are summed only if they are numbers or conditions", () => {
+		const results = { kind: "sum", value: { of: us, column: "x", largest: 1 } };
+		const codes = ["age > 1", "case when age > 1 then 'old' else 'young' end"].map((expression) => {
+			const job = checkAnyJob({ ...psi({ derive: { x: { expression } } }), results });
+			return unfitFor(job, own())?.code;
+		});
+		expect(codes).toEqual([undefined, "psi.no_column"]);
 	});
 
 	it("must name members", () => {
@@ -146,5 +181,32 @@ describe("cohorts and columns", () => {
 		const jobs = [psi(data), trees(data), psi(data, NOISE), psi(), trees()];
 		const testsKeys = jobs.map((job) => disclosureOf(job).items.some(({ id }) => id === "cohort_membership"));
 		expect(testsKeys).toEqual([true, true, false, false, false]);
+	});
+});
+
+describe("the memory estimate", () => {
+	const who = { participants: 3, corruption: 0, minimumSurvivors: 3 };
+	const million = { trainingRows: 2 ** 20, heldOutRows: 0 };
+	const streamed = { ...million, stream: { bytes: 2 ** 20, refusal: () => undefined } };
+
+	function neededMiB(job: ReturnType<typeof psi>, dataset: ReturnType<typeof own>): number {
+		const spec = job as never;
+		const policy = { maximumMemoryMiB: 0 } as JobPolicy;
+		const input = { spec, policy, dataset: () => dataset, self: us, submitter: them };
+		return Number(refusalByMemory(input, planJob(spec, who), who)?.reason.match(/\d+/));
+	}
+
+	it("counts the columns that are derived at this organization", () => {
+		const derive = Array.from({ length: 20 }, (_, i) => ({ name: `c${i}`, expression: "age > 1" }));
+		const at = (peer: string) => neededMiB(split({ at: { [peer]: { derive } } }), { ...own(), ...million });
+		expect(at(us) - at(third)).toBeGreaterThanOrEqual(20 * 8);
+	});
+
+	it("counts the persons and keys that PSI holds, even of a streamed dataset", () => {
+		const rows = { ...own({ key: "patient" }), ...streamed };
+		expect(neededMiB(psi(), rows)).toBe(1);
+		expect(neededMiB(psi(), { ...own(), ...streamed })).toBe(151);
+		for (const protocol of ["oblivious_transfer", "multi_party"])
+			expect(neededMiB(checkAnyJob({ ...psi(), protocol, results: {} }), rows)).toBeGreaterThan(150);
 	});
 });

@@ -10,7 +10,7 @@ import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../../crypto/primitives/identity.ts";
 import { modelColumnKeys, requireValidChoices } from "../../../jobs/keys/columnChoices.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
-import { alignedKeys, maximumRecords } from "../../psi/alignment.ts";
+import { alignedKeys, maximumRecords, oneRowPerPerson } from "../../psi/alignment.ts";
 import { encryptionKeys } from "../securityBits.ts";
 
 export const encryptedJobSchema = z.strictObject({
@@ -27,6 +27,7 @@ export const encryptedJobSchema = z.strictObject({
 				"minimum number of records that the organizations must share, matched by their key columns; with fewer, the job ends",
 			),
 		maximumRecords,
+		oneRowPerPerson,
 		from: z
 			.array(z.string().max(64).refine(isPeerId, "must be a peer ID, as listed by `althing peers`"))
 			.length(2)
