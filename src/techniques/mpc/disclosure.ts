@@ -59,8 +59,7 @@ export function programItems(
 	revealed: readonly Revealed[],
 	assumes: readonly string[],
 ): DisclosedItem[] {
-	const guarded = spec.data.description?.person === undefined ? revealed : revealed.map(countingPersons);
-	const outputs = spec.privacy.mechanism === "none" ? [...guarded, OTHERS_PART] : revealed;
+	const outputs = spec.privacy.mechanism === "none" ? [...revealed, OTHERS_PART] : revealed;
 	return [
 		...outputItems(spec, outputs, assumes),
 		...capItems(spec),
@@ -68,11 +67,13 @@ export function programItems(
 	];
 }
 
-function countingPersons(output: Revealed): Revealed {
-	const { id, what, minimumRecords = 1 } = output;
-	return minimumRecords > 1 || id === "threshold_reached"
-		? { ...output, what: `${what} (the minimum counts persons, separately at each organization)` }
-		: output;
+/**
+ * Whether a minimum size protects the job's outputs. A derived column can be 0 for all records but one, and a sum over
+ * any number of them is then that record's value.
+ */
+function isMinimumEffective({ data, privacy }: MpcJob): boolean {
+	const derives = [data, ...Object.values(data.at ?? {})].some(({ derive = [] }) => derive.length > 0);
+	return privacy.mechanism === "none" && !derives;
 }
 
 /** Describes what the error `mpc.many_records` reveals (recordCaps.ts). */
@@ -83,10 +84,11 @@ function capItems(spec: MpcJob): DisclosedItem[] {
 		...(followsSizes(spec) ? ["the largest size that a participant declared"] : []),
 	];
 	if (limits.length === 0) return [];
+	const counted = spec.data.description?.derivation === undefined ? "it" : "the job's cohort";
 	return [
 		{
 			id: "above_cap",
-			what: `if you replace the dataset after accepting the job, whether it has more than ${limits.join(", or than ")}`,
+			what: `if you replace the dataset after accepting the job, whether ${counted} has more than ${limits.join(", or than ")}`,
 			to: { kind: "members" },
 			protection: EXACT,
 			assumes: [],
@@ -111,18 +113,24 @@ function joinedItems(
 	return outputItems(spec, outputs, [...assumes, ASSUMPTIONS.realInputs]);
 }
 
+const COUNTS_PERSONS = "the minimum counts persons, separately at each organization";
+
 function outputItems(
-	{ data, results, privacy }: MpcJob,
+	spec: MpcJob,
 	outputs: readonly Revealed[],
 	assumes: readonly string[],
 ): DisclosedItem[] {
+	const { data, results, privacy } = spec;
 	const contributing = results.to?.filter((peer) => data.from?.includes(peer) ?? true) ?? data.from;
 	return outputs.flatMap(({ id, what, minimumRecords = 1, isForContributors }) => {
 		const peers = isForContributors ? contributing : results.to;
 		if (peers?.length === 0) return [];
-		const hasThreshold = privacy.mechanism === "none" && minimumRecords > 1;
+		const hasThreshold = isMinimumEffective(spec) && minimumRecords > 1;
 		const protection = hasThreshold ? ({ kind: "exact", minimumRecords } as const) : protectionOf(privacy);
-		return { id, what, to: audienceOf(peers), protection, assumes };
+		const countsPersons =
+			data.description?.person !== undefined && (hasThreshold || id === "threshold_reached");
+		const stated = countsPersons ? `${what} (${COUNTS_PERSONS})` : what;
+		return { id, what: stated, to: audienceOf(peers), protection, assumes };
 	});
 }
 

@@ -148,6 +148,22 @@ describe("cohorts and derived columns", () => {
 		expect(await noised(rows, outside)).toMatchObject({ mean: { value: mean } });
 	});
 
+	it("can single out a record despite the minimum, which the statement then does not promise", async () => {
+		const derive = { one: { expression: "case when a = 99 then b else 0 end", bounds: [0, 10] } };
+		const spec = job("sum", { column: "one" }, "secret_sharing", { derive });
+		expect(await prepared(spec)([...rows, [99, 99, 7, 0]])).toMatchObject({ sum: expect.closeTo(7, 6) });
+		const { items } = disclosureOf(spec);
+		expect(items.map(({ id }) => id)).toContain("chosen_cohort");
+		expect(items[0]!.protection).toEqual({ kind: "exact" });
+		expect(items[0]!.what).not.toContain("minimum");
+	});
+
+	it("leave the minimum in the statement if the job only selects rows", () => {
+		const { items } = disclosureOf(job("sum", {}, "secret_sharing", { where: "a > 0" }));
+		expect(items[0]!.protection).toEqual({ kind: "exact", minimumRecords: 10 });
+		expect(items.find(({ id }) => id === "above_cap")!.what).toContain("whether the job's cohort has more");
+	});
+
 	it("impute a derived null in a model, and mark it", async () => {
 		const data = { derive: { ratio: { ...ratio, missing: 10 } }, features: ["ratio"] };
 		const spec = job("scoring", { solver: "descent", steps: 1 }, "secret_sharing", data);
