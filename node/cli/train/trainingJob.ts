@@ -8,6 +8,7 @@ import { roundedCount } from "../../../src/data/roundedCount.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
+import { DEFAULT_ROWS_PER_PERSON } from "../../../src/techniques/training/job/privacyChoice.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { type Allowance, fittingEpsilon } from "./ledgerFit.ts";
@@ -44,8 +45,6 @@ const MEDIAN_SHARE = 0.025;
 const MIN_MEDIAN_SIGNAL = 50;
 /** The smallest epsilon of a query. */
 const MIN_MEDIAN_EPSILON = 1e-3;
-/** The rows per person if they are neither stated nor measured. More rows cost time, not privacy. */
-export const USUAL_ROWS_PER_PERSON = 8;
 /** Larger batches gain little, and the bound on float32 rounding in their sum adds noise. */
 const BATCH_ROWS = 2000;
 /** Smaller batches need many more rounds to see every record. */
@@ -134,7 +133,7 @@ export function trainingJob(
 	{
 		model,
 		hidden,
-		rowsPerPerson = USUAL_ROWS_PER_PERSON,
+		rowsPerPerson = DEFAULT_ROWS_PER_PERSON,
 	}: Pick<TrainOptions, "model" | "hidden" | "rowsPerPerson">,
 	{ privacy: share, size, allowance, about }: Terms,
 ): JsonObject & { readonly privacy: JsonObject & Privacy } {

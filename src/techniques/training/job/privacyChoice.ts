@@ -26,7 +26,7 @@ const samplingRate = z.number().positive().max(1);
  * More rows cost no privacy and steady a person's mean gradient, but with diminishing returns, while time and memory
  * grow in proportion. A power of two needs no padding.
  */
-const DEFAULT_ROWS_PER_PERSON = 8;
+export const DEFAULT_ROWS_PER_PERSON = 8;
 
 const personKeys = {
 	rowsPerPerson: unitKeys.rowsPerPerson.describe(

@@ -1,0 +1,173 @@
+/** Finds the earlier registrations of a file, and decides whether `althing train` can reuse one. */
+import { isDeepStrictEqual } from "node:util";
+import { AlthingError } from "../../../crypto/error.ts";
+import { labelName } from "../../../src/data/derivation/effectiveSchema.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { columnsOf, isLenient } from "../../../src/data/features/featureColumns.ts";
+import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
+import { normalText } from "../../../src/data/features/text.ts";
+import { overriding } from "../../../src/data/formats/statedFormats.ts";
+import { fileNamer, mappingShape } from "../../../src/data/mapping/keys.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
+import { isIdentifierName } from "../../data/describing/identifiers.ts";
+import { findSheet } from "../../data/files/workbook/sheetText.ts";
+import { featureOf, labelOf } from "../../data/measuring/measuredSchema.ts";
+import type { Declaration } from "../../data/measuring/measuringPlan.ts";
+import { fileLabel, hasCohortFlags, isCohortError, trainedSchema } from "./cohort.ts";
+import { declarationsOf, type TrainOptions } from "./options.ts";
+import type { Run } from "./run.ts";
+
+interface Registration {
+	readonly detail: DatasetDetail;
+	readonly schema: DatasetSchema;
+}
+
+/** Returns the datasets that are registered from the command's file, the newest first. */
+export async function registrationsOf(
+	{ client, path, options }: Run,
+	datasets: readonly Dataset[],
+): Promise<Registration[]> {
+	// Another sheet of the same workbook holds other records.
+	const isWorkbook = datasets.some((set) => set.path === path && set.sheet !== undefined);
+	const sheet = isWorkbook ? (await findSheet(path, options.sheet)).name : undefined;
+	return Promise.all(
+		datasets
+			.filter((set) => set.path === path && set.sheet === sheet)
+			.sort((a, b) => (a.addedAt < b.addedAt ? 1 : -1))
+			.map(async ({ name }) => {
+				const detail = await client.call("data.show", { name });
+				return { detail, schema: datasetSchemaShape.parse(detail.records) };
+			}),
+	);
+}
+
+/**
+ * Returns the person column of the flag, the schema, or any registration of the file. Leaving out the flag on a later
+ * run must not weaken the guarantee.
+ * @param stated the schema of `--schema`
+ * @throws AlthingError `usage.invalid`
+ */
+export function personColumnFor(
+	options: TrainOptions,
+	stated: DatasetSchema | undefined,
+	registrations: readonly Registration[],
+): string | undefined {
+	const person =
+		options.person ??
+		stated?.person ??
+		registrations.find(({ schema }) => schema.person !== undefined)?.schema.person;
+	if (person === undefined && options.rowsPerPerson !== undefined)
+		throw new AlthingError(
+			"usage.invalid",
+			"--rows-per-person requires --person, or a schema with `person`.",
+		);
+	const other = registrations.find(({ schema }) => (schema.person ?? person) !== person);
+	if (other !== undefined)
+		throw new AlthingError(
+			"usage.invalid",
+			`The file is registered as dataset ${other.detail.name}, whose person is "${other.schema.person}" and not "${person}". Its budget cannot add up charges for two kinds of person. If the registration is wrong, run \`althing data rm ${other.detail.name}\`.`,
+		);
+	if (person === options.label)
+		throw new AlthingError(
+			"usage.invalid",
+			`Column "${person}" identifies persons, so it cannot be the label.`,
+		);
+	return person;
+}
+
+/**
+ * Refuses a new registration that takes the persons from another column of the file. Under a mapping, the schema's name
+ * for the person can be that of any other column.
+ * @throws AlthingError `usage.invalid`
+ */
+export function requireSamePersons(
+	registrations: readonly Registration[],
+	person: string | undefined,
+	mapping: JsonObject | undefined,
+): void {
+	if (person === undefined) return;
+	const columnUnder = (given: JsonObject = {}) => fileNamer(mappingShape.parse(given))(person);
+	const other = registrations.find(
+		({ detail, schema }) =>
+			schema.person !== undefined && columnUnder(detail.mapping) !== columnUnder(mapping),
+	)?.detail;
+	if (other === undefined) return;
+	throw new AlthingError(
+		"usage.invalid",
+		`The file is registered as dataset ${other.name}, which takes the persons from column "${columnUnder(other.mapping)}" and not "${columnUnder(mapping)}". Use the names of its schema in the flags, or pass --schema with a --mapping that keeps that column.`,
+	);
+}
+
+/** Whether a registered schema has the person, the label, and everything that the flags declare or name. */
+export function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean {
+	if (schema.person !== options.person || !offersLabel(schema, options)) return false;
+	const label = schema.label.kind === "none" ? undefined : schema.label.column;
+	const columns = columnsOf(schema.features);
+	const header = [
+		label,
+		schema.person,
+		...columns.map(({ name }) => name),
+		...(schema.ignore ?? []),
+		...keyColumnsOf(schema),
+	].filter((name) => name !== undefined);
+	const isDeclared = ([name, declaration]: [string, Declaration]) =>
+		name === label
+			? isDeepStrictEqual(schema.label, labelOf(name, declaration))
+			: isDeepStrictEqual(
+					columns.find((column) => column.name === name),
+					featureOf(name, declaration),
+				);
+	if (![...declarationsOf(options, header)].every(isDeclared)) return false;
+	try {
+		trainedSchema(schema, options);
+		return true;
+	} catch (error) {
+		// A schema that the operator wrote is never replaced by a measured one because of a typing error.
+		if (isCohortError(error) && columns.every((column) => column.kind === "category" || isLenient(column)))
+			return false;
+		throw error;
+	}
+}
+
+/**
+ * Whether the command can take its label from a registered schema. A feature can serve, unless it is a measured
+ * number, which may really hold classes. A plain command gets a schema of its own, in which the other label is a feature.
+ */
+function offersLabel(schema: DatasetSchema, options: TrainOptions): boolean {
+	const label = fileLabel(options);
+	if (label === undefined || labelName(schema) === normalText(label)) return true;
+	if (!hasCohortFlags(options) && schema.person === undefined && schema.label.kind !== "none") return false;
+	const feature = columnsOf(schema.features).find(({ name }) => name === label);
+	return feature !== undefined && !(feature.kind === "number" && isLenient(feature));
+}
+
+/** Returns warnings for settings of an earlier registration that override this command's flags. */
+export function reuseWarnings(
+	{ name: dataset, streamed, mapped }: DatasetDetail,
+	{ ignore = [] }: DatasetSchema,
+	options: TrainOptions,
+): string[] {
+	const isAsked = (name: string): boolean =>
+		(options.description ?? options.features) !== undefined ||
+		options.ignore?.map(normalText).includes(name) === true;
+	const left = ignore.filter((name) => !isAsked(name) && !isIdentifierName(name));
+	const effects = [
+		...(left.length === 0 ? [] : [`its schema leaves out ${left.join(", ")}`]),
+		...(Object.keys(formatOptionsOf(options)).length === 0
+			? []
+			: ["it keeps the formats that it was registered with"]),
+		...(mapped && options.mapping === undefined ? ["it is read through its mapping"] : []),
+		...(options.stream && !streamed ? ["it is not streamed"] : []),
+	];
+	if (effects.length === 0) return [];
+	return [
+		`The file is registered as dataset ${dataset}: ${effects.join(", and ")}. To start over, run \`althing data rm ${dataset}\`. Its budget stays spent.`,
+	];
+}
+
+/** Returns only the format options. */
+export function formatOptionsOf(options: TrainOptions): StatedFormats {
+	return overriding({}, options);
+}
