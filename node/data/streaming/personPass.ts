@@ -1,9 +1,10 @@
 /** A pass that yields the training or test set of a streamed dataset in blocks of whole persons. */
-import { batchOfExamples } from "../../../src/data/batches/exampleBatches.ts";
+
 import type { Part } from "../../../src/data/batches/streamedPass.ts";
 import type { ColumnChunk } from "../../../src/data/columns.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
-import { type PersonBlock, personGroups } from "../../../src/data/persons/personGroups.ts";
+import { boundedBlocks } from "../../../src/data/persons/boundedRows.ts";
+import { personGroups } from "../../../src/data/persons/personGroups.ts";
 import { prepare } from "../../../src/data/schema.ts";
 import { changed, rowsOfPart, splitterOf } from "../../../src/data/split/split.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
@@ -36,29 +37,17 @@ export async function* personsOfJob(
 			return isInPart(chunk, row);
 		};
 		const grouping = { memoryMiB: batchMemoryMiB, folder: scratchFolder, signal, keep, labelNames };
-		for await (const group of personGroups(source, grouping))
-			for (const block of blocksOf(group, rowsPerPerson, blockRows)) yield prepare(block, description);
+		for await (const group of personGroups(source, grouping)) {
+			const codes = {
+				...group,
+				features: new Float32Array(group.features),
+				labels: new Float32Array(group.labels),
+			};
+			// Encoding can make a row a thousand times wider, so a group is encoded in pieces.
+			for (const block of boundedBlocks(codes, rowsPerPerson, blockRows)) yield prepare(block, description);
+		}
 		if (rows !== trainingRows + heldOutRows) throw changed(source.name);
 	} finally {
 		await source.close();
-	}
-}
-
-/** Encoding can make a row a thousand times wider, so a group is encoded in pieces. */
-function* blocksOf(group: PersonBlock, rowsPerPerson: number, blockRows: number): Iterable<Dataset> {
-	const codes = {
-		...group,
-		features: new Float32Array(group.features),
-		labels: new Float32Array(group.labels),
-	};
-	const { personStarts } = group;
-	const persons: number[] = [];
-	let rows = 0;
-	for (let person = 0; person + 1 < personStarts.length; person++) {
-		persons.push(person);
-		rows += Math.min(rowsPerPerson, personStarts[person + 1]! - personStarts[person]!);
-		if (rows < blockRows && person + 2 < personStarts.length) continue;
-		yield batchOfExamples(codes, Int32Array.from(persons.splice(0)), rowsPerPerson);
-		rows = 0;
 	}
 }

@@ -6,17 +6,8 @@
  */
 import { randomFillSync } from "node:crypto";
 import { AlthingError } from "../../../crypto/error.ts";
-import { currentRecorder, type SampledRecords } from "../../privacy/mechanisms/recording.ts";
 
 const BLOCK_RECORDS = 4096;
-
-/** A Poisson sample of records in memory, as {@link poissonSample}. The replay audit keys its coins by record. */
-export function sampleRecords(records: SampledRecords, samplingProbability: number): Int32Array {
-	return (
-		currentRecorder()?.sample(records, samplingProbability) ??
-		poissonSample(records.rows, samplingProbability)
-	);
-}
 
 /**
  * Indices in [0, rows), ascending, each present independently with probability

@@ -4,7 +4,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
-import { type Dataset, type Floats, gather } from "../dataset.ts";
+import type { Dataset } from "../dataset.ts";
 
 let systemSource: RandomWords | undefined;
 
@@ -48,27 +48,6 @@ export function drawRows(
 ): Int32Array {
 	const first = personStarts[person]!;
 	return drawIndices(personStarts[person + 1]! - first, maxRows, words).map((index) => first + index);
-}
-
-/**
- * Returns a dataset with the same persons and at most `maxRows` rows of each, drawn anew on every call.
- * @throws AlthingError `data.no_person` if the dataset is not grouped by person
- */
-export function boundedRows<Values extends Floats>(
-	dataset: Dataset<Values>,
-	maxRows: number,
-	words?: RandomWords,
-): Dataset<Values> & { readonly personStarts: Uint32Array } {
-	const { personStarts } = dataset;
-	if (personStarts === undefined) throw noPerson();
-	const kept = new Int32Array(dataset.rows);
-	const starts = new Uint32Array(personStarts.length);
-	for (let person = 0; person + 1 < starts.length; person++) {
-		const rows = drawRows(personStarts, person, maxRows, words);
-		kept.set(rows, starts[person]);
-		starts[person + 1] = starts[person]! + rows.length;
-	}
-	return { ...gather(dataset, kept.subarray(0, starts.at(-1))), personStarts: starts };
 }
 
 /** Returns the error for records that were read without their persons. */

@@ -12,7 +12,7 @@ export interface AccountUnits {
 	readonly unit: AccountUnit;
 	/** With `person`, the smallest `sitesPerPerson` among the period's charges. The total assumes it. */
 	readonly sitesPerPerson?: number;
-	/** The epsilon of each unit's charges alone, over all periods. Absent if there is nothing to tell apart. */
+	/** The epsilon of each unit's charges alone, over all periods. Absent unless persons share the account with another unit. */
 	readonly byUnit?: readonly { readonly unit: PrivacyUnit; readonly epsilon: number }[];
 }
 

@@ -34,16 +34,21 @@ export function sitesOf({ sitesPerPerson = 1 }: SitesChoice): number {
 	return sitesPerPerson;
 }
 
+/** Returns how many separately noised releases one person takes part in, where a record takes part in one. */
+export function releasesPerPerson(privacy: SitesChoice): number {
+	return privacy.mechanism === "site_gaussian" ? sitesOf(privacy) : 1;
+}
+
 /** Returns the event of one noisy release to which each participant contributes a Poisson sample. */
 export function releaseEvent(
 	privacy: SitesChoice,
 	samplingRate: number,
 	noiseMultiplier: number,
 ): PrivacyEvent {
-	const sites = sitesOf(privacy);
-	return sites > 1 && privacy.mechanism === "site_gaussian"
-		? selfComposed(roundEvent(samplingRate, noiseMultiplier), sites)
-		: roundEvent(samplingRate, noiseMultiplier, sites);
+	const releases = releasesPerPerson(privacy);
+	return releases > 1
+		? selfComposed(roundEvent(samplingRate, noiseMultiplier), releases)
+		: roundEvent(samplingRate, noiseMultiplier, sitesOf(privacy));
 }
 
 /** Returns the noise multiplier at which `evaluations` releases of {@link releaseEvent} spend the test set's budget. */

@@ -1,7 +1,8 @@
 /** Reads a participant's test set in blocks, as codes and as network inputs. */
+
 import { chunksUntil } from "../../data/cancellation.ts";
 import { type ColumnChunk, RecordShaper, type RecordSource } from "../../data/columns.ts";
-import { boundedRows } from "../../data/persons/drawRows.ts";
+import { boundedBlocks } from "../../data/persons/boundedRows.ts";
 import { type GroupingOptions, type PersonBlock, personGroups } from "../../data/persons/personGroups.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { changed, type Split, splitterOf } from "../../data/split/split.ts";
@@ -61,33 +62,24 @@ export async function* personBlocks(records: HeldOutRecords, maxRows?: number): 
 	const { source, signal, grouping } = records;
 	const testSet = new TestSetFilter(records);
 	const keep = (chunk: ColumnChunk, row: number) => testSet.has(chunk, row);
-	for await (const all of personGroups(source, { ...grouping, signal, keep })) {
-		const group = maxRows === undefined ? all : boundedRows(all, maxRows);
-		const starts = group.personStarts;
-		let first = 0;
-		for (let end = 1; end < starts.length; end++) {
-			if (end < starts.length - 1 && starts[end]! - starts[first]! < PERSON_BLOCK_ROWS) continue;
-			yield shaped(group, starts.subarray(first, end + 1), testSet.shaper);
-			first = end;
-		}
-	}
+	for await (const group of personGroups(source, { ...grouping, signal, keep }))
+		for (const block of boundedBlocks(group, maxRows ?? group.rows, PERSON_BLOCK_ROWS))
+			yield shaped(block, testSet.shaper);
 	testSet.requireWhole();
 }
 
-/** @param starts where some consecutive persons of the group begin, and where the last one ends */
-function shaped(group: PersonBlock, starts: Uint32Array, shaper: RecordShaper): HeldOutBlock {
-	const [first, end] = [starts[0]!, starts.at(-1)!];
-	const rows = end - first;
-	const width = group.columns.length;
+function shaped(block: PersonBlock, shaper: RecordShaper): HeldOutBlock {
+	const { rows, personStarts } = block;
+	const width = block.columns.length;
 	const { codes, features, labels } = roomFor(rows, width, shaper.width);
-	codes.set(group.features.subarray(first * width, end * width));
-	labels.set(group.labels.subarray(first, end));
-	const columns = group.columns.map((_, i) =>
+	codes.set(block.features);
+	labels.set(block.labels);
+	const columns = block.columns.map((_, i) =>
 		Float64Array.from({ length: rows }, (_, row) => codes[row * width + i]!),
 	);
 	const chunk = { rows, columns, labels };
 	for (let row = 0; row < rows; row++) shaper.shape(chunk, row, row, features.subarray(row * shaper.width));
-	return { codes, features, labels, rows, personStarts: starts.map((start) => start - first) };
+	return { codes, features, labels, rows, personStarts };
 }
 
 function roomFor(rows: number, columns: number, inputs: number) {

@@ -14,7 +14,7 @@
 
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { type CountNorms, countNorms } from "../../data/persons/contributions.ts";
-import { type ContributionBounds, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
+import { contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
 import { knownShares, type Participation } from "../../jobs/participation.ts";
 import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
@@ -95,10 +95,6 @@ interface Reach extends CountNorms {
 
 /** The reach of one record. */
 export const ONE_RECORD: Reach = { l1: 1, l2Squared: 1, lInfinity: 1, sites: 1 };
-
-export function reachOf(bounds: ContributionBounds | undefined): Reach | undefined {
-	return bounds && { ...countNorms(bounds), sites: bounds.sitesPerPerson };
-}
 
 /** As {@link planQuery}, for any sums over records. */
 export function planSums(spec: Asked, layout: SumLayout, who: Participation): QueryPlan {
@@ -197,7 +193,8 @@ export function layoutOf(spec: QuerySpec): SumLayout {
 	if (bounds === undefined) return coordinates;
 	// A person cannot be in more cells than there are.
 	const cellsPerPerson = bounds.cellsPerPerson && Math.min(bounds.cellsPerPerson, coordinates.length);
-	return { ...coordinates, person: reachOf({ ...bounds, cellsPerPerson }) };
+	const person = { ...countNorms({ ...bounds, cellsPerPerson }), sites: bounds.sitesPerPerson };
+	return { ...coordinates, person };
 }
 
 function coordinatesOf(spec: QuerySpec): SumLayout {

@@ -21,6 +21,3 @@ export const drawIndices: typeof real.drawIndices = (count, maxDrawn) =>
 
 export const drawRows: typeof real.drawRows = (personStarts, person, maxRows) =>
 	real.drawRows(personStarts, person, maxRows, words);
-
-export const boundedRows: typeof real.boundedRows = (dataset, maxRows) =>
-	real.boundedRows(dataset, maxRows, words);

@@ -1,10 +1,11 @@
 /** Reads the records that a PSI job compares: the rows of its cohort, or one record for each person among them. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { chunksUntil } from "../../../data/cancellation.ts";
 import type { RecordSource } from "../../../data/columns.ts";
 import { ChunkDeriver } from "../../../data/derivation/deriveChunk.ts";
 import { isKeyedByPerson } from "../../../data/features/keyColumns.ts";
-import { PERSON_WORDS } from "../../../data/persons/personIds.ts";
+import { personAt, personKey } from "../../../data/persons/personHash.ts";
 import { type DatasetSchema, isEffective } from "../../../data/schema.ts";
 
 /** Consecutive records. All lists have one entry per record, but `values` is empty unless a column is summed. */
@@ -47,25 +48,19 @@ async function* cohortRows(
 		throw new AlthingError("psi.no_column", `The records have no column "${column}" to add up.`, { column });
 	let first = 0;
 	for await (const chunk of chunksUntil(source, signal)) {
-		const { keys = [], persons } = chunk;
+		const { keys = [] } = chunk;
 		const derived = deriver?.evaluate(chunk);
 		const rows = [...(derived?.cohort ?? keys.keys())];
 		const { columns } = derived?.codes ?? chunk;
-		const hashes = persons && Buffer.from(persons.buffer, persons.byteOffset, persons.byteLength);
 		yield {
 			keys: rows.map((row) => keys[row]!),
 			positions: rows.map((row) => first + row),
 			values: place === undefined ? [] : rows.map((row) => columns[place]![row]!),
-			personOf: (record) => {
-				const at = rows[record]! * PERSON_BYTES;
-				return hashes!.toString("latin1", at, at + PERSON_BYTES);
-			},
+			personOf: (record) => personKey(personAt(chunk, rows[record]!)),
 		};
 		first += chunk.rows;
 	}
 }
-
-const PERSON_BYTES = PERSON_WORDS * Uint32Array.BYTES_PER_ELEMENT;
 
 /**
  * Keeps each person's first row, with their largest value. Spellings such as 17 and 017 are one person but can be two

@@ -9,6 +9,7 @@
  * ring instead, which is post-processing. Each sum is therefore sent a second time on a coarse grid, which adds almost no
  * sensitivity and says how often the fine one wrapped.
  */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { RoundCharge } from "../../../jobs/charges.ts";
 import { knownShares, type Participation } from "../../../jobs/participation.ts";
@@ -17,7 +18,7 @@ import type { Evaluation } from "../../../learning/trainer.ts";
 import { PARTITIONS } from "../../../privacy/budget/records.ts";
 import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
 import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
-import { releaseEvent, type SitesChoice, sitesOf } from "../../../privacy/planning/severalSites.ts";
+import { releaseEvent, releasesPerPerson, type SitesChoice } from "../../../privacy/planning/severalSites.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { slackEpsilon } from "../../../privacy/slack.ts";
@@ -164,10 +165,9 @@ export function finalCharges(
 	samplerDistance: number,
 ): RoundCharge[] {
 	if (!("epsilon" in privacy)) return [];
-	const releases = privacy.mechanism === "site_gaussian" ? sitesOf(privacy) : 1;
 	const extraDelta = slackDelta({
 		sigmaLocal,
-		length: FINAL_RING.length * releases,
+		length: FINAL_RING.length * releasesPerPerson(privacy),
 		maximumContributors: participants,
 		samplerDistance,
 		epsilon: slackEpsilon(privacy.epsilon),

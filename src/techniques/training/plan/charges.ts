@@ -74,7 +74,7 @@ export function trainingCharges(
 		];
 	}
 	if (usesAllRecords(spec)) return [train, { ...train, partition: "heldOut" }];
-	// With several sites, the update's charge counts toward both partitions, so the tails are paid already.
+	// With `sitesPerPerson` above 1, the update's charge counts toward both partitions, so it already covers the tails.
 	const heldOut = { partition: "heldOut" as const, extraDelta: sites > 1 ? ofNoise : extraDelta };
 	const evaluations = evaluation === undefined ? [] : [{ ...heldOut, event: evaluation }];
 	return [train, ...evaluations, ...reportCharges(plan, slack)];

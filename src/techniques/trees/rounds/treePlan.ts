@@ -21,6 +21,7 @@ import {
 	calibrateEvaluations,
 	calibrateSteps,
 	releaseEvent,
+	releasesPerPerson,
 	sitesOf,
 } from "../../../privacy/planning/severalSites.ts";
 import { DELTA_RESERVE, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
@@ -161,7 +162,7 @@ function planPart(
 function requireRoomInDelta(spec: ResolvedTreeJob, plan: TreePlan, who: Participation): void {
 	const { privacy, training } = spec;
 	if (privacy.mechanism === "none") return;
-	// With several sites, a round's step and its evaluation are charged to the same budget.
+	// For a person at several participants, a round's step and its evaluation are charged to the same budget.
 	const charges = training.rounds * (sitesOf(privacy) > 1 ? 2 : 1);
 	const slack = charges * slackOfRound(privacy, plan, who, MAX_SAMPLER_DISTANCE);
 	if (slack <= DELTA_RESERVE * privacy.delta) return;
@@ -178,10 +179,9 @@ function slackOfRound(
 	who: Participation,
 	samplerDistance: number,
 ): number {
-	const releases = privacy.mechanism === "site_gaussian" ? sitesOf(privacy) : 1;
 	return slackDelta({
 		sigmaLocal: Math.min(step.sigmaLocal, evaluation.sigmaLocal),
-		length: (step.length + evaluation.length) * releases,
+		length: (step.length + evaluation.length) * releasesPerPerson(privacy),
 		maximumContributors: who.participants,
 		samplerDistance,
 		epsilon: slackEpsilon(privacy.epsilon),

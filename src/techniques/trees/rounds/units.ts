@@ -1,7 +1,6 @@
 /** Groups the rows of a round by unit of privacy: single records, or the rows drawn for each person. */
 import { sampleExamples } from "../../../data/batches/exampleBatches.ts";
 import type { Rows } from "../../../data/batches/plannedBatches.ts";
-import { sampleRecords } from "../../../data/batches/poissonSampling.ts";
 import { drawRows, noPerson, personCount } from "../../../data/persons/drawRows.ts";
 import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
 
@@ -17,8 +16,9 @@ export function forEachUnit(
 	samplingRate: number,
 	visit: (rows: Int32Array) => void,
 ): void {
+	const { personStarts, ...ungrouped } = records;
 	if (person === undefined) {
-		const sample = samplingRate < 1 ? sampleRecords(records, samplingRate) : undefined;
+		const sample = samplingRate < 1 ? sampleExamples(ungrouped, samplingRate) : undefined;
 		const row = new Int32Array(1);
 		for (let i = 0; i < (sample?.length ?? records.rows); i++) {
 			row[0] = sample?.[i] ?? i;
@@ -26,7 +26,6 @@ export function forEachUnit(
 		}
 		return;
 	}
-	const { personStarts } = records;
 	if (personStarts === undefined) throw noPerson();
 	const persons = personCount(records);
 	const sample = samplingRate < 1 ? sampleExamples(records, samplingRate) : undefined;

@@ -3,7 +3,7 @@ import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema
 import { derivationKeys } from "../../../../src/data/features/derivationKeys.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
 
-export const admissions = registeredSchemaShape.parse({
+const admissions = registeredSchemaShape.parse({
 	name: "admissions",
 	person: "patient",
 	label: { kind: "class", column: "outcome", classes: ["home", "moved", "other"], otherwise: "other" },

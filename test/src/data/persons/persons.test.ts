@@ -6,7 +6,8 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { collectParts, collectRecords } from "../../../../src/data/collect.ts";
 import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
 import type { Dataset, Floats } from "../../../../src/data/dataset.ts";
-import { boundedRows, drawIndices, personCount } from "../../../../src/data/persons/drawRows.ts";
+import { boundedRows } from "../../../../src/data/persons/boundedRows.ts";
+import { drawIndices, personCount } from "../../../../src/data/persons/drawRows.ts";
 import { PersonFiles } from "../../../../src/data/persons/personFiles.ts";
 import { personGroups } from "../../../../src/data/persons/personGroups.ts";
 import { type IdType, personHashes } from "../../../../src/data/persons/personIds.ts";
@@ -122,7 +123,7 @@ describe("drawing rows", () => {
 		const property = fc.asyncProperty(ids, fc.integer({ min: 1, max: 6 }), async (persons, maxRows) => {
 			const records = await collectRecords(sourceOf(persons), SCHEMA);
 			expect(groupsOf(records)).toEqual(expectedGroups(persons));
-			const bounded = boundedRows(records, maxRows, seededWords(2));
+			const bounded = boundedRows(records, [...Array(personCount(records)).keys()], maxRows);
 			expect(personCount(bounded)).toBe(new Set(persons).size);
 			expect(groupsOf(bounded).map(([id, rows]) => [id, new Set(rows).size])).toEqual(
 				expectedGroups(persons).map(([id, rows]) => [id, Math.min(maxRows, rows.length)]),
@@ -133,7 +134,7 @@ describe("drawing rows", () => {
 
 	it("refuses rows that are not grouped", async () => {
 		const { personStarts: _, ...ungrouped } = await collectRecords(sourceOf([1, 2]), SCHEMA);
-		expect(() => boundedRows(ungrouped, 1)).toThrow(/no person column/);
+		expect(() => boundedRows(ungrouped, [0], 1)).toThrow(/no person column/);
 	});
 });
 
