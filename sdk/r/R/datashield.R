@@ -7,8 +7,12 @@
 #'
 #' Bounds, categories and classes come from the dataset's schema, which is public.
 #'
+#' If the schema names a person, epsilon protects all rows of a person, and an answer uses one row of each, drawn at
+#' random. The options `althing.rows_per_person` and `althing.sites_per_person` raise the number of rows, and of
+#' organizations that may hold them, at the cost of more noise.
+#'
 #' @param x,rvar,cvar,stvar,y A dataset and column, such as `"icu$age"`. `ds.length` also accepts a dataset name.
-#' @param epsilon The privacy loss per record. `options(althing.epsilon = 0.5)` sets it for a session.
+#' @param epsilon The privacy loss per record, or per person. `options(althing.epsilon = 0.5)` sets it for a session.
 #'   `Inf` asks `ds.cor` and `ds.glm` for exact results, which the charter and policies must allow.
 #' @param type `"combine"` queries the whole federation, and `"own"` only this organization's records.
 #'   There is no `"split"`, because another organization's statistics are never revealed.
@@ -187,7 +191,14 @@ checked_epsilon <- function(epsilon) {
   stop("Set the privacy loss, for example with epsilon = 0.5 or options(althing.epsilon = 0.5).")
 }
 
-promise_of <- function(epsilon) list(epsilon = epsilon, delta = getOption("althing.delta", 1e-6))
+promise_of <- function(place, epsilon) {
+  promise <- list(epsilon = epsilon, delta = getOption("althing.delta", 1e-6))
+  if (is.null(place$described$records[["person"]])) return(promise)
+  promise$unit <- "person"
+  promise$rowsPerPerson <- getOption("althing.rows_per_person")
+  promise$sitesPerPerson <- getOption("althing.sites_per_person")
+  promise
+}
 
 ask_moment <- function(kind, x, epsilon, type, datasources) {
   place <- place_of(x, datasources)
@@ -200,14 +211,14 @@ ask <- function(place, question, epsilon, type) {
   if (!is.finite(checked_epsilon(epsilon))) {
     stop("This query requires a finite epsilon. For exact results, see docs/how-to/mpc.md.")
   }
-  question$privacy <- promise_of(epsilon)
+  question$privacy <- promise_of(place, epsilon)
   if (type == "own") return(place$node$query$ask(dataset = place$set, query = question)$answer)
   answer_to_job(place, list(technique = "query", query = question))
 }
 
 compute <- function(place, program, epsilon) {
   isExact <- !is.finite(checked_epsilon(epsilon))
-  privacy <- if (isExact) list(mechanism = "none") else c(list(mechanism = "distributed_gaussian"), promise_of(epsilon))
+  privacy <- if (isExact) list(mechanism = "none") else c(list(mechanism = "distributed_gaussian"), promise_of(place, epsilon))
   answer <- answer_to_job(place, list(technique = "secure_mpc", program = program, privacy = privacy))
   if (!is.null(answer$fewerRecordsThan)) stop("There are fewer than ", answer$fewerRecordsThan, " records: no answer.")
   if (is.null(answer[["coefficients"]] %||% answer[["correlations"]])) stop("There is no answer: see the warnings.")

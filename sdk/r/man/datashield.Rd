@@ -73,7 +73,7 @@ ds.glm(
 \item{type}{\code{"combine"} queries the whole federation, and \code{"own"} only this organization's records.
 There is no \code{"split"}, because another organization's statistics are never revealed.}
 
-\item{epsilon}{The privacy loss per record. \code{options(althing.epsilon = 0.5)} sets it for a session.
+\item{epsilon}{The privacy loss per record, or per person. \code{options(althing.epsilon = 0.5)} sets it for a session.
 \code{Inf} asks \code{ds.cor} and \code{ds.glm} for exact results, which the charter and policies must allow.}
 
 \item{datasources}{A node, from \code{\link[=althing_connect]{althing_connect()}}. Defaults to the local node.}
@@ -104,6 +104,10 @@ approval.
 }
 \details{
 Bounds, categories and classes come from the dataset's schema, which is public.
+
+If the schema names a person, epsilon protects all rows of a person, and an answer uses one row of each, drawn at
+random. The options \code{althing.rows_per_person} and \code{althing.sites_per_person} raise the number of rows, and of
+organizations that may hold them, at the cost of more noise.
 }
 \examples{
 \dontrun{

@@ -22,3 +22,21 @@ test_that("a job file keeps leading zeros and large numbers", {
   writeLines(c("categories: [01, 010, 08, 0]", "bounds: [1700000000000, 1700000600000]"), file)
   expect_identical(json_of(read_job(file)), '{"categories":["01","010","08",0],"bounds":[1700000000000,1700000600000]}')
 })
+
+test_that("a query protects persons if the schema names one", {
+  privacy_for <- function(records) {
+    sent <- NULL
+    node <- list(data = list(show = function(name) list(records = records)), query = list(ask = function(dataset, query) {
+      sent <<- query$privacy
+      list(answer = list(count = list(value = 1, standardError = 1)))
+    }))
+    ds.length("visits", "own", epsilon = 1, datasources = node)
+    sent
+  }
+  per_record <- list(epsilon = 1, delta = 1e-6)
+  expect_identical(privacy_for(list(person = "id")), c(per_record, unit = "person"))
+  before <- options(althing.rows_per_person = 4, althing.sites_per_person = 2)
+  on.exit(options(before))
+  expect_identical(privacy_for(list(person = "id")), c(per_record, unit = "person", rowsPerPerson = 4, sitesPerPerson = 2))
+  expect_identical(privacy_for(list()), per_record)
+})
