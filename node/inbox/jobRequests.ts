@@ -109,6 +109,7 @@ function jobFacts(
 			promise === undefined
 				? EXACT_TEXT
 				: `${exactStated(disclosure).length > 0 ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta.toExponential()} ${unitText(unitOf(promise))} over all rounds (${words(promise.mechanism)})`,
+		"Rows per person": promise?.person && `at most ${promise.person.rowsPerPerson}`,
 		"Records from": data.from?.map(nameOf).join(", "),
 		Result: settingsText(result),
 		"Result goes to":

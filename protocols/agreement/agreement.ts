@@ -472,7 +472,7 @@ export class JobAgreement {
 		const reasons = this.responses.filter((r) => !r.accept).map((r) => r.reason);
 		out.output({
 			kind: "refused",
-			reason: `${refusals} members refused, ${needed} must accept: ${reasons.join("; ")}`,
+			reason: `${refusals} ${refusals === 1 ? "member" : "members"} refused, ${needed} must accept: ${reasons.join("; ")}`,
 		});
 		return true;
 	}

@@ -8,7 +8,9 @@ export function nearest(text: string, candidates: readonly string[]): string | u
 	for (const candidate of candidates) {
 		if (Math.abs(text.length - candidate.length) >= bestDistance) continue;
 		const distance = editDistance(text.toLowerCase(), candidate.toLowerCase());
-		if (distance < bestDistance) [best, bestDistance] = [candidate, distance];
+		// A candidate that shares no character with the text is no typo of it: `w` does not suggest `F`.
+		const isRelated = distance < Math.max(text.length, candidate.length);
+		if (isRelated && distance < bestDistance) [best, bestDistance] = [candidate, distance];
 	}
 	return best;
 }

@@ -9,8 +9,11 @@ import { chargedForAnswer, jsonObject } from "../common.ts";
 export const cohortParams = {
 	/** An SQL condition, such as `age > 50`. */
 	where: z.string().optional(),
-	/** The derived columns in order, each with `name`, `expression` and, for a number or a date, `bounds`. */
-	derive: z.array(jsonObject).optional(),
+	/**
+	 * The derived columns in order, each with `expression` and, for a number or a date, `bounds`: keyed by name as
+	 * in a job file, or as a list whose entries have a `name`.
+	 */
+	derive: z.union([jsonObject, z.array(jsonObject)]).optional(),
 };
 
 /** A dataset, or a cohort of it. */

@@ -28,6 +28,7 @@ import {
 	type QueryOptions,
 	querySpecOf,
 	unitOf,
+	withCategories,
 } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText, warningBlocks } from "../jobs/resultText.ts";
 
@@ -66,6 +67,7 @@ Examples:
 
 interface AskOptions extends QueryOptions {
 	readonly data: string;
+	readonly by?: readonly string[];
 	readonly derive?: readonly string[];
 	readonly federation?: boolean;
 	readonly timeout?: number;
@@ -95,7 +97,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 			.option("--bounds <least,largest>", "public bounds to which values are clamped")
 			.option(
 				"--by <dimension>",
-				"group by column=value,value,... or column:edge,edge,...; repeat for each dimension",
+				"group by a categorical column, column=value,value,... or column:edge,edge,...; repeat for each dimension",
 				repeated,
 			)
 			.option(
@@ -200,7 +202,7 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 	const { conditions, keys } = queryCohortOf(options, schema);
 	const query = querySpecOf(
 		kind,
-		{ ...options, where: conditions },
+		{ ...options, where: conditions, by: options.by?.map((text) => withCategories(text, schema, keys)) },
 		classColumnsOf(schema),
 		schema?.person !== undefined,
 	);

@@ -1,15 +1,25 @@
 /** Converts the command-line options of a query into its specification. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { readableColumns } from "../../../src/data/derivation/compile.ts";
+import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
+import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
+import { caseless } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { ContributionChoice } from "../../../src/jobs/keys/contributionBounds.ts";
+import { checkValue } from "../../../src/yaml/issues.ts";
 
 /** The flags that bound one person's contribution. */
 export type BoundOptions = Omit<ContributionChoice, "unit">;
 
+interface ListedDimension {
+	readonly column: string;
+	readonly categories: readonly string[];
+}
+
 export interface QueryOptions extends BoundOptions {
 	readonly column?: string;
 	readonly bounds?: string;
-	readonly by?: readonly string[];
+	readonly by?: readonly (string | ListedDimension)[] | undefined;
 	readonly where?: readonly string[] | undefined;
 	readonly fractions?: string;
 	readonly top?: number;
@@ -33,7 +43,7 @@ export function querySpecOf(
 	hasPerson = false,
 ): Record<string, unknown> {
 	const { column, bounds, by, where, fractions, top, levels, maximumRecords, epsilon, delta } = options;
-	const dimensions = by?.map((text) => dimensionOf(text, holdsClasses));
+	const dimensions = by?.map((one) => (typeof one === "string" ? dimensionOf(one, holdsClasses) : one));
 	return {
 		kind,
 		...(column === undefined ? {} : { column }),
@@ -83,13 +93,31 @@ function onlyOne<T>(dimensions: readonly T[]): T | undefined {
 	);
 }
 
+/**
+ * Completes a `--by` that only names a column with that column's public categories. Returns any other text as it is.
+ * @param cohort the query's `where` and `derive`
+ * @throws AlthingError `query.invalid`, `data.bad_derivation`, `expression.*`
+ */
+export function withCategories(
+	text: string,
+	schema: DatasetSchema | undefined,
+	cohort: object,
+): string | ListedDimension {
+	if (schema === undefined || /[=:]/.test(text)) return text;
+	const keys = checkValue(cohort, derivationKeys, { code: "query.invalid", root: "query" });
+	const columns = readableColumns(effectiveSchema(schema, keys, "statistics"));
+	const column = columns.find(({ name }) => caseless(name) === caseless(text));
+	if (column?.kind === "yes-no") return { column: column.name, categories: ["no", "yes"] };
+	return column?.kind === "category" ? { column: column.name, categories: column.values } : text;
+}
+
 /** Parses `column=a,b,c` as categories, or `column:0,10,20` as bin edges. */
 export function dimensionOf(text: string, holdsClasses: HoldsClasses): Record<string, unknown> {
 	const [, column = "", sign, list = ""] = /^([^=:]+)([=:])(.+)$/.exec(text) ?? [];
 	if (sign === ":") return { column, edges: numbersOf(list, "--by") };
 	if (sign === "=")
 		return { column, categories: list.split(",").map((one) => categoryOf(one, column, holdsClasses)) };
-	throw badOption("--by", text, "column=value,value,... or column:edge,edge,...");
+	throw badOption("--by", text, "a categorical column, column=value,value,... or column:edge,edge,...");
 }
 
 /** Parses `column=value`, or `column:min..max` with both ends included. */

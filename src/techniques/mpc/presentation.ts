@@ -30,6 +30,11 @@ export function presentProgram(
 			{ label: "records of", value: organizationsText(data.from, outcome) },
 			{ label: "results to", value: organizationsText(results.to, outcome) },
 		],
-		result: outcome.answer && { caption, ...listedAnswer(outcome.answer) },
+		result: outcome.answer && { caption, ...listedAnswer(withFlatBounds(outcome.answer)) },
 	};
+}
+
+/** Lifts the bounds out of `person`, whose name their labels would otherwise repeat. */
+function withFlatBounds({ person, ...answer }: { readonly person?: object }): object {
+	return { ...answer, ...person };
 }

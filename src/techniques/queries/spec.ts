@@ -119,7 +119,12 @@ export const federatedPrivacySchema = z.strictObject({
 });
 
 export const whereSchema = z
-	.array(conditionSchema)
+	.array(conditionSchema, {
+		error: ({ input }) =>
+			typeof input === "string"
+				? "must be a list of conditions. Put an SQL condition in a job's `data.where`, or in an RPC call's `where` parameter"
+				: undefined,
+	})
 	.max(16)
 	.default([])
 	.describe("Conditions that a record must all satisfy. Every record is charged, whether or not it matches.");

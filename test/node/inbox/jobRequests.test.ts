@@ -85,6 +85,21 @@ describe("a job as a request", () => {
 		});
 	});
 
+	it("states the bound on a person's rows", () => {
+		const job = parseAnyJob(readFileSync(join(EXAMPLES, "mpc-mean.yaml"), "utf8"), "mpc-mean.yaml");
+		const privacy = {
+			mechanism: "distributed_gaussian",
+			epsilon: 1,
+			delta: 1e-6,
+			unit: "person",
+			rowsPerPerson: 3,
+		};
+		const perPerson = parseAnyJob(JSON.stringify({ ...job, privacy }), "mpc-mean.yaml");
+		const { facts } = requestFor(resolveSpecification(perPerson, { ...description, person: "patient" }));
+		expect(facts["Rows per person"]).toBe("at most 3");
+		expect(requestFor(example("mpc-mean.yaml")).facts).not.toHaveProperty("Rows per person");
+	});
+
 	it("names who brings records and who learns, and no columns where ours stay out", () => {
 		const spec = example("mpc-sum.yaml");
 		const ofOthers = { ...spec, data: { ...spec.data, from: ["b", "c"] }, results: { to: ["b"] } };

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type QueryOptions, querySpecOf } from "../../../../node/cli/jobs/queryArguments.ts";
+import { type QueryOptions, querySpecOf, withCategories } from "../../../../node/cli/jobs/queryArguments.ts";
+import { catalog } from "../../../../src/data/catalog.ts";
 import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
 
 const holdsClasses = (column: string) => column === "group";
@@ -98,4 +99,23 @@ it("makes the person the unit if the dataset names one or a bound is given", () 
 		unit: "person",
 		rowsPerPerson: 3,
 	});
+});
+
+it("groups by all public categories of a column that is only named", () => {
+	const trial = catalog.get("simulated-trial")!.description;
+	const derive = [
+		{ name: "band", expression: "bin(age, 65)" },
+		{ name: "old", expression: "age > 80" },
+	];
+	const byOf = (text: string) => specOf("histogram", { by: [withCategories(text, trial, { derive })] }).by;
+	expect(byOf("arm")).toEqual({ column: "arm", categories: ["control", "treatment"] });
+	expect(byOf("band")).toEqual({ column: "band", categories: ["under 65", "65 and over"] });
+	expect(byOf("old")).toEqual({ column: "old", categories: ["no", "yes"] });
+	expect(byOf("age:0,50")).toEqual({ column: "age", edges: [0, 50] });
+	for (const text of ["age", "nothing"]) expect(() => byOf(text)).toThrow(/a categorical column/);
+});
+
+it("points an SQL condition among a query's own conditions to data.where", () => {
+	expect(() => parseQuerySpec({ ...specOf("count"), where: "age > 50" })).toThrow(/data\.where/);
+	expect(() => parseQuerySpec({ ...specOf("count"), where: 7 })).toThrow(/must be a list/);
 });

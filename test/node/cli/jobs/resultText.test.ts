@@ -37,6 +37,11 @@ describe("an MPC job", () => {
 		expect(text).toMatch(/groups\nSEX +MEAN\nf +50\.5\nm +-/);
 	});
 
+	it("names the bounds on a person as the settings do", () => {
+		const person = { rowsPerPerson: 2, sitesPerPerson: 1 };
+		expect(result(presentProgram(job, outcome({ ...answer, person })))).toMatch(/^rows per person: +2$/m);
+	});
+
 	it("shows warnings before the numbers, and not as a table", () => {
 		const warnings = [{ code: "fit.not_converged", message: "Raise steps." }];
 		const text = result(presentProgram(job, outcome({ ...answer, warnings })));

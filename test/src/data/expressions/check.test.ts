@@ -151,6 +151,7 @@ test.each([
 	["bin(x, y)", 8, "plain number"],
 	["ward = 'cardiolgy'", 8, "Did you mean 'cardiology'?"],
 	["ward in ('icu', 'maternity')", 17, "Use one of 'cardiology', 'icu', 'surgery'"],
+	["(case when p then 'F' else 'M' end) = 'w'", 39, "Use one of 'F', 'M'"],
 	["ward < 'icu'", 1, "no order"],
 	["stage > 1", 1, "a number is needed"],
 	["cast(ward as double)", 6, "a number is needed"],
