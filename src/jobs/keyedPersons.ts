@@ -2,11 +2,13 @@
  * Persons in jobs that compare keys. Where the key is the person column, each person is one record of the job, and
  * the guarantee covers a person's rows at one organization.
  */
+
 import { z } from "zod";
 import { isKeyedByPerson } from "../data/features/keyColumns.ts";
-import { privacyUnit, type UnitChoice } from "./keys/privacyUnit.ts";
+import { personBoundsOf, privacyUnit } from "./keys/privacyUnit.ts";
 import type { OwnRecords, Unfit } from "./ownRecords.ts";
 import type { JobTraits, PrivacyGuarantee } from "./traits.ts";
+import { guaranteeOf } from "./traits.ts";
 
 /** The keys under `privacy` of such a job with noise. */
 export const keyedUnitKeys = {
@@ -25,14 +27,9 @@ export const keyedUnitKeys = {
 		),
 };
 
-export function keyedGuarantee({
-	mechanism,
-	epsilon,
-	delta,
-	unit,
-}: UnitChoice & Pick<PrivacyGuarantee, "mechanism" | "epsilon" | "delta">): PrivacyGuarantee {
-	const person = { rowsPerPerson: 1, sitesPerPerson: 1 };
-	return { mechanism, epsilon, delta, ...(unit === "person" && { person }) };
+/** Returns the guarantee of such a job, which uses one row of each person at one organization. */
+export function keyedGuarantee(privacy: Parameters<typeof guaranteeOf>[0]): PrivacyGuarantee {
+	return guaranteeOf(privacy, personBoundsOf({ unit: privacy.unit }, 1));
 }
 
 /**

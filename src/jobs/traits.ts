@@ -3,7 +3,7 @@
 import type { Safeguard } from "../audit/safeguards.ts";
 import type { KeyForms, SingleKeyForms } from "../data/keys/keyForms.ts";
 import type { ColumnChoices } from "./keys/columnChoices.ts";
-import type { PersonBounds } from "./keys/privacyUnit.ts";
+import type { PersonBounds, UnitChoice } from "./keys/privacyUnit.ts";
 import type { SelectionChoice } from "./keys/selectionChoice.ts";
 import type { Specification } from "./specification.ts";
 
@@ -113,6 +113,23 @@ export interface PrivacyGuarantee {
 	readonly person?: PersonBounds | undefined;
 	/** Whether the unit of privacy is an organization's whole contribution. Its epsilon is not one per person. */
 	readonly coversOrganization?: boolean;
+}
+
+/**
+ * Returns the guarantee that a job's `privacy` keys state.
+ * @param bounds undefined unless the unit of privacy is the person
+ */
+export function guaranteeOf(
+	{ mechanism, epsilon, delta, unit }: UnitChoice & Pick<PrivacyGuarantee, "mechanism" | "epsilon" | "delta">,
+	bounds: PersonBounds | undefined,
+): PrivacyGuarantee {
+	return {
+		mechanism,
+		epsilon,
+		delta,
+		...(bounds && { person: { rowsPerPerson: bounds.rowsPerPerson, sitesPerPerson: bounds.sitesPerPerson } }),
+		...(unit === "client" && { coversOrganization: true }),
+	};
 }
 
 /** A trained model. It is opaque here: the technique that supplies it has a typed accessor in its own folder. */

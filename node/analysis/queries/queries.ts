@@ -103,7 +103,7 @@ export class Queries implements QueryService {
 		const { pool, datasets, store } = this.#options;
 		const registered = datasets.require(dataset);
 		const { description } = data;
-		const mismatch = unitMismatch({ person: personOf(question) }, dataset, description);
+		const mismatch = unitMismatch({ person: boundsOf(question) }, dataset, description);
 		if (mismatch !== undefined)
 			throw new AlthingError("policy.unit", `The query is refused: ${mismatch}. Nothing was charged.`);
 		if (question.kind === "release") datasets.requireInMemory(dataset, "a release of several queries");
@@ -147,7 +147,7 @@ export class Queries implements QueryService {
 		requireWithinPolicy(stated, event, this.#options.policy?.maximumQueryEpsilon);
 		const extraDelta = distance === 0 ? 0 : (1 + Math.exp(slackEpsilon(stated.epsilon))) * distance;
 		const costs = PARTITIONS.map((partition) => ({ partition, event, extraDelta }));
-		await this.#options.budgets.chargeForGood(dataset, id, analyst, costs, { person: personOf(question) });
+		await this.#options.budgets.chargeForGood(dataset, id, analyst, costs, { person: boundsOf(question) });
 		return stated;
 	}
 
@@ -180,7 +180,7 @@ export class Queries implements QueryService {
 	}
 }
 
-function personOf({ spec }: Question): ContributionBounds | undefined {
+function boundsOf({ spec }: Question): ContributionBounds | undefined {
 	return contributionBoundsOf(spec.privacy ?? {});
 }
 

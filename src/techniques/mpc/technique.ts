@@ -13,12 +13,11 @@ import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import type { Technique } from "../../jobs/technique.ts";
-import { type Alignment, PLAIN_ROUNDS } from "../../jobs/traits.ts";
+import { type Alignment, guaranteeOf, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { PARTITIONS } from "../../privacy/budget/records.ts";
 import { alignmentOf as alignmentFor } from "../psi/alignment.ts";
 import { comparisonBytes } from "../psi/keyRecords.ts";
 import { namedColumns } from "../queries/namedColumns.ts";
-import { oneSumPromise } from "../queries/technique.ts";
 import { mpcDisclosure } from "./disclosure.ts";
 import { planMpc } from "./plan.ts";
 import { presentProgram } from "./presentation.ts";
@@ -62,8 +61,7 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 			safeguards: ["secure_mpc"],
 			isQuery: !TRAINING_PROGRAMS.has(program.name),
 			bringsRecords: (peer) => data.from?.includes(peer) ?? true,
-			promise:
-				privacy.mechanism === "none" ? undefined : oneSumPromise(privacy, contributionBoundsOf(privacy)),
+			promise: privacy.mechanism === "none" ? undefined : guaranteeOf(privacy, contributionBoundsOf(privacy)),
 			columns: () => (readsAllFeatures(spec) ? undefined : namedColumns(program)),
 			isExact: privacy.mechanism === "none",
 			...(spec.data.records === undefined

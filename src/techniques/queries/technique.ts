@@ -22,7 +22,7 @@ import { aboveStatedCap, publicSizeOf } from "../../jobs/keys/recordCap.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
-import { PLAIN_ROUNDS, type PrivacyGuarantee } from "../../jobs/traits.ts";
+import { guaranteeOf, PLAIN_ROUNDS, type PrivacyGuarantee } from "../../jobs/traits.ts";
 import { PARTITIONS, type Partition } from "../../privacy/budget/records.ts";
 import { slackDelta } from "../../privacy/noiseShares.ts";
 import { slackEpsilon } from "../../privacy/slack.ts";
@@ -119,12 +119,7 @@ export function oneSumPromise(
 	{ epsilon, delta }: Pick<PrivacyGuarantee, "epsilon" | "delta">,
 	bounds: PersonBounds | undefined,
 ): PrivacyGuarantee {
-	const promise = { mechanism: "distributed_gaussian", epsilon, delta };
-	if (bounds === undefined) return promise;
-	return {
-		...promise,
-		person: { rowsPerPerson: bounds.rowsPerPerson, sitesPerPerson: bounds.sitesPerPerson },
-	};
+	return guaranteeOf({ mechanism: "distributed_gaussian", epsilon, delta }, bounds);
 }
 
 interface AskedSum {

@@ -12,6 +12,7 @@ import { inWords, type LabeledValue, modelSetting } from "../../jobs/results/pre
 import type { SumPlan } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import type { JobTraits, PrivacyGuarantee } from "../../jobs/traits.ts";
+import { guaranteeOf } from "../../jobs/traits.ts";
 import { parameterCount } from "../../learning/model.ts";
 import type { ChargeView } from "../../privacy/budget/charges.ts";
 import { trainingDisclosure } from "./disclosure.ts";
@@ -133,17 +134,9 @@ function isJoinable({ training, aggregation, privacy, robustness }: ResolvedJobS
 
 function privacyGuaranteeOf({ privacy }: ResolvedJobSpec): PrivacyGuarantee | undefined {
 	if (privacy.mechanism === "none") return undefined;
-	const { mechanism, epsilon, delta } = privacy;
+	const { mechanism, epsilon } = privacy;
 	const adaptive = mechanism === "distributed_gaussian" && privacy.noiseSchedule === "adaptive";
-	const person = personBounds(privacy);
-	return {
-		mechanism,
-		epsilon,
-		delta,
-		...(adaptive && { filterEpsilon: epsilon }),
-		...(person && { person }),
-		...(privacy.unit === "client" && { coversOrganization: true }),
-	};
+	return { ...guaranteeOf(privacy, personBounds(privacy)), ...(adaptive && { filterEpsilon: epsilon }) };
 }
 
 /** Returns the part of the plan that all schedules share. */

@@ -14,7 +14,7 @@ import { hashedParticipation, type Participation } from "../../jobs/participatio
 import { inWords, modelSetting } from "../../jobs/results/presentation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
-import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
+import { guaranteeOf, type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { centralForm } from "../training/central/technique.ts";
 import {
 	isFinalEvaluation,
@@ -27,11 +27,11 @@ import { treesDisclosure } from "./disclosure.ts";
 import { histogramPasses, treeJobModel } from "./job/opaque.ts";
 import { tableOf } from "./job/table.ts";
 import {
-	personOf,
 	type ResolvedTreeJob,
 	TREE_KINDS,
 	type TreeJob,
 	treeJobSchema,
+	treePersonBounds,
 	validatedTreeJob,
 } from "./job/treeJob.ts";
 import { Examples } from "./rounds/examples.ts";
@@ -40,7 +40,6 @@ import {
 	MODULUS_BITS,
 	NOISE_TAIL,
 	planTrees,
-	protectsOrganizations,
 	roundCharges,
 	type TreePlan,
 	totalCharges,
@@ -73,7 +72,7 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	disclosure: treesDisclosure,
 	present: (spec) => {
 		const size = `at most ${largestModel(tableOf(spec)).parameters.toLocaleString("en")} parameters`;
-		const person = personOf(spec);
+		const person = treePersonBounds(spec);
 		const rows = person && {
 			label: "rows per person",
 			value: `at most ${person.rowsPerPerson} in each round, drawn at random`,
@@ -100,26 +99,14 @@ function traits(spec: ResolvedTreeJob): JobTraits {
 	return {
 		...PLAIN_ROUNDS,
 		rounds: training.rounds,
-		promise: promiseOf(spec),
+		promise:
+			spec.privacy.mechanism === "none" ? undefined : guaranteeOf(spec.privacy, treePersonBounds(spec)),
 		selection,
 		contributors: (participants) => contributorsOf(selection, participants),
 		cohortSize: aggregation.cohortSize,
 		model: treeJobModel(spec, () => largestModel(tableOf(spec)).parameters),
 		joinable: aggregation.cohortSize === undefined,
 		recorded: { privacy, mechanism, model },
-	};
-}
-
-function promiseOf(spec: ResolvedTreeJob): JobTraits["promise"] {
-	if (spec.privacy.mechanism === "none") return undefined;
-	const { mechanism, epsilon, delta } = spec.privacy;
-	const person = personOf(spec);
-	return {
-		mechanism,
-		epsilon,
-		delta,
-		...(person && { person }),
-		...(protectsOrganizations(spec) && { coversOrganization: true }),
 	};
 }
 

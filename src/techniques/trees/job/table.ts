@@ -5,7 +5,7 @@ import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
 import { normalText } from "../../../data/features/text.ts";
 import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
 import type { Task } from "../../../learning/model.ts";
-import { personOf, type ResolvedTreeJob } from "./treeJob.ts";
+import { type ResolvedTreeJob, treePersonBounds } from "./treeJob.ts";
 
 export interface OrderedColumn {
 	readonly kind: "ordered";
@@ -72,7 +72,7 @@ export function tableOf(spec: ResolvedTreeJob): Table {
 		outputs: classes > 2 ? classes : 1,
 		namedPairs,
 		hasNoise: privacy.mechanism !== "none",
-		person: personOf(spec),
+		person: treePersonBounds(spec),
 	};
 }
 

@@ -214,7 +214,7 @@ export type TreeJob = z.infer<typeof treeJobSchema>;
 export type ResolvedTreeJob = TreeJob & { data: { description: DatasetSchema } };
 
 /** Returns the limits on a person's contribution, if the person is the unit of privacy. */
-export function personOf({ privacy }: TreeJob): PersonBounds | undefined {
+export function treePersonBounds({ privacy }: TreeJob): PersonBounds | undefined {
 	return privacy.mechanism === "none" ? undefined : personBoundsOf(privacy, DEFAULT_ROWS_PER_PERSON);
 }
 
