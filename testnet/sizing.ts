@@ -4,7 +4,7 @@
  */
 
 import { AlthingError } from "../crypto/error.ts";
-import { requireCharter } from "../node/jobs/admission/acceptance.ts";
+import { requireCharter } from "../node/jobs/admission/charterFloor.ts";
 import { cohortTreeOf } from "../node/jobs/admission/cohortTree.ts";
 import { participationOf } from "../node/jobs/admission/selection.ts";
 import { cohortShapes } from "../protocols/aggregation/hierarchy/index.ts";

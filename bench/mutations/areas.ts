@@ -25,7 +25,13 @@ export const AREAS: Readonly<Record<string, Area>> = {
 		otherTests: ["test/src/privacy/budget/accounts.test.ts", "test/src/privacy/budget/ledger.test.ts"],
 	},
 	policy: {
-		files: { "node/jobs/admission/acceptance.ts": ALL, "node/jobs/admission/proposalLimits.ts": ALL },
+		files: {
+			"node/jobs/admission/acceptance.ts": ALL,
+			"node/jobs/admission/charterFloor.ts": ALL,
+			"node/jobs/admission/policyChecks.ts": ALL,
+			"node/jobs/admission/resourceLimits.ts": ALL,
+			"node/jobs/admission/proposalLimits.ts": ALL,
+		},
 		edgeTests: ["test/limits/policy.test.ts"],
 		otherTests: [
 			"test/node/jobs/admission/proposalLimits.test.ts",

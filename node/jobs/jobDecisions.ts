@@ -13,19 +13,15 @@ import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
-import {
-	type Acceptance,
-	type JobPolicy,
-	judgeJob,
-	refusalByExactResults,
-	refusalByMemory,
-	requireCharter,
-	requireMessageRoom,
-} from "./admission/acceptance.ts";
+import { judgeJob } from "./admission/acceptance.ts";
 import { costsOf, outlookOf } from "./admission/budgetOutlook.ts";
+import { requireCharter } from "./admission/charterFloor.ts";
 import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
+import type { Acceptance, JobPolicy } from "./admission/judgement.ts";
 import type { KeyChecks } from "./admission/keyChecks.ts";
 import { keysPerYearOf } from "./admission/keyQuota.ts";
+import { refusalByExactResults } from "./admission/policyChecks.ts";
+import { refusalByMemory, requireMessageRoom } from "./admission/resourceLimits.ts";
 import type { StartingParameters } from "./admission/startingParameters.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { Decision, JobEntries } from "./state/auditEntries.ts";
@@ -50,7 +46,7 @@ interface DecisionParts {
 		setState(job: JobRuntime, state: "rejected", reason: string, cause: Decision): Promise<void>;
 	};
 	readonly entries: JobEntries;
-	/** See `Judgement` in acceptance.ts. */
+	/** See `Judgement` in admission/judgement.ts. */
 	readonly exactResults: (job: Judged) => number;
 }
 
@@ -183,15 +179,12 @@ export class JobDecisions {
 	 * @throws AlthingError `job.message_too_large`, `policy.memory`, and as `planJob`
 	 */
 	async startedPlan(spec: Judged["spec"], who: Participation, submitter: PeerId): Promise<JobPlan> {
-		const { policy, datasets, limits } = this.#options;
+		const { policy, datasets, limits, self } = this.#options;
 		const plan = await this.#parts.work.plan(spec, who, submitter);
 		if (who.largestSize === undefined) return plan;
 		requireMessageRoom(plan, limits.messageBytes);
-		const refusal = refusalByMemory(
-			{ spec, policy, dataset: (name) => datasets.forAdmission(name) },
-			plan,
-			who,
-		);
+		const dataset = (name: string) => datasets.forAdmission(name);
+		const refusal = refusalByMemory({ spec, policy, dataset, self: self.peer, submitter }, plan, who);
 		if (refusal !== undefined) throw new AlthingError(refusal.code, refusal.reason);
 		return plan;
 	}

@@ -1,4 +1,5 @@
 /** Validates, resolves and plans a job file before it is signed or checked. */
+
 import { AlthingError } from "../../crypto/error.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
 import {
@@ -8,7 +9,7 @@ import {
 } from "../../src/catalog/specification.ts";
 import { asProposed, traitsOf } from "../../src/catalog/techniques.ts";
 import type { JsonObject } from "../api/common.ts";
-import { requireMessageRoom } from "./admission/acceptance.ts";
+import { requireMessageRoom } from "./admission/resourceLimits.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { Protocols } from "./protocols.ts";

@@ -1,4 +1,5 @@
 /** The dependencies and limits that the daemon passes to the job service. */
+
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { LeaderTiming } from "../../protocols/aggregation/index.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
@@ -12,7 +13,7 @@ import type { Network } from "../network/port.ts";
 import type { Store } from "../store/index.ts";
 import type { JobBeacons } from "../threshold/requests/jobBeacons.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
-import type { JobPolicy } from "./admission/acceptance.ts";
+import type { JobPolicy } from "./admission/judgement.ts";
 import type { JobProgressOptions } from "./jobProgress.ts";
 import type { JobsOf } from "./runs/runs.ts";
 import type { LocalStates } from "./tasks/localStates.ts";

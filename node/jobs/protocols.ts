@@ -18,7 +18,7 @@ import {
 import { ALL_TECHNIQUES, asProposed } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, JobPlanRequest } from "../api/jobs/jobs.ts";
-import { requireCharter } from "./admission/acceptance.ts";
+import { requireCharter } from "./admission/charterFloor.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
 

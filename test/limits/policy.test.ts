@@ -1,6 +1,7 @@
 /** Each limit of the charter and of an organization's policy, exactly at its edge and just beyond. */
+
 import { expect, it } from "vitest";
-import { requireCharter } from "../../node/jobs/admission/acceptance.ts";
+import { requireCharter } from "../../node/jobs/admission/charterFloor.ts";
 import { hasRoom } from "../../node/jobs/admission/proposalLimits.ts";
 import { checkAnyJob } from "../../src/catalog/specification.ts";
 import { inputCount } from "../../src/data/features/featureEncoder.ts";

@@ -1,7 +1,8 @@
 /** Counts a dataset's jobs with exact results, across all names that its records have had. */
+
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import { answersExactly } from "../admission/acceptance.ts";
+import { answersExactly } from "../admission/policyChecks.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 
 const YEAR_MS = 365 * 24 * 3600 * 1000;

@@ -1,8 +1,9 @@
 /** The rule for exact disclosures, applied again whenever a job starts or resumes: it may have changed since acceptance. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import type { JobPolicy } from "../admission/acceptance.ts";
+import type { JobPolicy } from "../admission/judgement.ts";
 import { hasExactResult } from "./jobDisclosure.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 

@@ -25,8 +25,8 @@ import type { Characteristics } from "../../../src/jobs/keys/selectionChoice.ts"
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import type { Packet } from "../../network/port.ts";
-import type { Planner } from "../admission/acceptance.ts";
 import { largestDeclared } from "../admission/declaredSize.ts";
+import type { Planner } from "../admission/judgement.ts";
 import { declaredFor, minParticipantsOf, participationOf } from "../admission/selection.ts";
 import { channelOf, type Generation, type Run, type RunEvent, type RunSurroundings } from "../runs/run.ts";
 import type { Runs } from "../runs/runs.ts";

@@ -1,5 +1,6 @@
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { type JobPolicy, judgeJob } from "../../../node/jobs/admission/acceptance.ts";
+import { judgeJob } from "../../../node/jobs/admission/acceptance.ts";
+import type { JobPolicy } from "../../../node/jobs/admission/judgement.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import { rulesSchema } from "../../../protocols/federation/index.ts";
 import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";

@@ -1,6 +1,9 @@
 /** Persons, cohorts and derived columns in jobs that compare keys, as far as schemas and public sizes decide. */
+
 import { describe, expect, it } from "vitest";
-import { type JobPolicy, refusalByMemory, requireCharter } from "../../../node/jobs/admission/acceptance.ts";
+import { requireCharter } from "../../../node/jobs/admission/charterFloor.ts";
+import type { JobPolicy } from "../../../node/jobs/admission/judgement.ts";
+import { refusalByMemory } from "../../../node/jobs/admission/resourceLimits.ts";
 import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
 import { ownSchema, unfitFor } from "../../../src/catalog/ownSchema.ts";
 import { checkAnyJob } from "../../../src/catalog/specification.ts";

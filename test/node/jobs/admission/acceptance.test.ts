@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { requireCharter } from "../../../../node/jobs/admission/acceptance.ts";
 import { outlookOf, refusalByBudget } from "../../../../node/jobs/admission/budgetOutlook.ts";
+import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
 import { cohortSecurityOf } from "../../../../node/jobs/admission/cohortSecurity.ts";
 import { minParticipantsOf, participationOf } from "../../../../node/jobs/admission/selection.ts";
 import { rulesSchema } from "../../../../protocols/federation/index.ts";

@@ -1,11 +1,10 @@
 /** The unit of privacy at submission and acceptance, and in what an approver or a model's user reads. */
+
 import { describe, expect, it } from "vitest";
-import {
-	type JobPolicy,
-	refusalByMemory,
-	requireCharter,
-} from "../../../../node/jobs/admission/acceptance.ts";
 import { costsOf, outlookOf, refusalByBudget } from "../../../../node/jobs/admission/budgetOutlook.ts";
+import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
+import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
+import { refusalByMemory } from "../../../../node/jobs/admission/resourceLimits.ts";
 import { cardFacts } from "../../../../node/models/card.ts";
 import type { LoadedModel } from "../../../../node/models/recordedModels.ts";
 import { rulesSchema } from "../../../../protocols/federation/index.ts";
@@ -130,7 +129,8 @@ it("the memory estimate covers all rows of the persons, and shows only their pow
 			publicRows,
 			description: job.data.description,
 		});
-		return refusalByMemory({ spec: job, policy: { maximumMemoryMiB } as JobPolicy, dataset }, plan, who);
+		const policy = { maximumMemoryMiB } as JobPolicy;
+		return refusalByMemory({ spec: job, policy, dataset, self: "one", submitter: "one" }, plan, who);
 	};
 	// 64 float32 inputs in each of two million rows take 488 MiB.
 	expect(refusal(2_000_000, 400)?.code).toBe("policy.memory");

@@ -11,7 +11,7 @@ import {
 } from "../../../../crypto/primitives/identity.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Datasets } from "../../../../node/data/datasets.ts";
-import type { JobPolicy } from "../../../../node/jobs/admission/acceptance.ts";
+import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
 import type { Network } from "../../../../node/network/port.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";

@@ -1,6 +1,7 @@
 /** An organization with many keys queries a small registry: the job's bound, the yearly quota, and approval by a person. */
+
 import { expect, it, onTestFinished, vi } from "vitest";
-import type { JobPolicy } from "../../../../node/jobs/admission/acceptance.ts";
+import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 

@@ -1,0 +1,92 @@
+/** The input and the outcome of the checks that admit a job. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { ExactDisclosureRule } from "../../../protocols/federation/charter/rules.ts";
+import type { Charter } from "../../../protocols/federation/index.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import type { UnitRule } from "../../../src/jobs/keys/unitRules.ts";
+import type { Participation } from "../../../src/jobs/participation.ts";
+import type { Passes } from "../../../src/jobs/passes.ts";
+import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+
+/** The organization's limits on jobs, from node.yaml. */
+export interface JobPolicy extends UnitRule {
+	readonly maximumEpsilon: number;
+	readonly maximumDelta: number;
+	readonly techniques: readonly string[];
+	/** The datasets that jobs may use. */
+	readonly dataSets: "all" | readonly string[];
+	readonly maximumParameters: number;
+	readonly maximumMemoryMiB: number;
+	/** The maximum number of jobs with exact results per dataset within 365 days. */
+	readonly exactResultsPerYear: number;
+	/**
+	 * The number of keys that may be tested exactly against one dataset within 365 days without manual
+	 * approval.
+	 */
+	readonly keysQueriedPerYear?: number | undefined;
+	/** Defaults to `allow`. */
+	readonly exactDisclosures?: ExactDisclosureRule;
+	readonly maximumQueryEpsilon?: number | undefined;
+	readonly autoApproveJobs: boolean;
+}
+
+/**
+ * Calibrates a job's noise for its participants, off the event loop.
+ * @throws AlthingError as `planJob` does
+ */
+export type Planner = (spec: ResolvedSpecification, who: Participation) => Promise<JobPlan>;
+
+export interface Judgement {
+	readonly spec: ResolvedSpecification;
+	readonly charter: Charter;
+	readonly policy: JobPolicy;
+	/** The largest message that this organization accepts. */
+	readonly messageBytes: number;
+	readonly ledger: BudgetLedger;
+	readonly plan: Planner;
+	/** Looks up a registered dataset by name. */
+	readonly dataset: (name: string) =>
+		| {
+				readonly trainingRows: number;
+				readonly heldOutRows: number;
+				/** See `OwnRecords`. */
+				readonly publicRows?: number | undefined;
+				readonly description: DatasetSchema;
+				readonly columns?: readonly string[];
+				/** Present if the dataset is streamed from its source. */
+				readonly stream?: {
+					/** The memory that a job needs for streaming. */
+					readonly bytes: number;
+					/** Returns why the job cannot run on streamed records, if it cannot. */
+					refusal(passes: Passes): AlthingError | undefined;
+				};
+		  }
+		| undefined;
+	readonly jobId: string;
+	/** The number of other jobs with exact results on this dataset within 365 days. */
+	readonly exactResults: () => number;
+	readonly submitter: PeerId;
+	readonly self: PeerId;
+	/** ISO time, for budgets that expire. */
+	readonly at: string;
+}
+
+export type Acceptance =
+	| { readonly decision: "accept" | "ask" }
+	| { readonly decision: "refuse"; readonly reason: string; readonly code: string };
+
+export type Refusal = Extract<Acceptance, { decision: "refuse" }>;
+
+export function refuse(code: string, reason: string): Refusal {
+	return { decision: "refuse", code, reason };
+}
+
+export function refusalBy(error: unknown, code: string): Refusal {
+	return refuse(
+		error instanceof AlthingError ? error.code : code,
+		error instanceof Error ? error.message : String(error),
+	);
+}

@@ -1,0 +1,75 @@
+/** Checks that a planned job fits the node's limits on messages and memory. */
+
+import { AlthingError } from "../../../crypto/error.ts";
+import { shownSchema } from "../../../src/catalog/ownSchema.ts";
+import { inputCount } from "../../../src/data/features/featureEncoder.ts";
+import { isKeyedByPerson } from "../../../src/data/features/keyColumns.ts";
+import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
+import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
+import type { Participation } from "../../../src/jobs/participation.ts";
+import { type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
+
+/**
+ * Rejects a job whose updates exceed the message limit. It would otherwise fail silently in every round.
+ * @param messageBytes the largest message that this organization accepts
+ * @throws AlthingError `job.message_too_large`, with both sizes
+ */
+export function requireMessageRoom(plan: Pick<JobPlan, "messageBytes">, messageBytes: number): void {
+	if (plan.messageBytes <= messageBytes) return;
+	const MiB = (bytes: number) => `${Math.ceil((10 * bytes) / 2 ** 20) / 10} MiB`;
+	throw new AlthingError(
+		"job.message_too_large",
+		`this job sends messages of ${MiB(plan.messageBytes)}, but this organization accepts at most ${MiB(messageBytes)} (network.limits.maximumPayloadMiB). Raise that limit, or use a smaller model or compressed updates`,
+		{ messageBytes: plan.messageBytes, allowedBytes: messageBytes },
+	);
+}
+
+/** Up to this number of rows, the memory estimate for a dataset with persons does not depend on them. */
+const MIN_ESTIMATED_ROWS = 2 ** 14;
+
+/**
+ * Returns the rows to estimate memory for. A job loads all rows of each person, so counting persons would let a wide
+ * job exhaust the node's memory. Other members see the estimate, so rows are rounded up to a power of two.
+ */
+function rowsToLoad({
+	trainingRows,
+	heldOutRows,
+	publicRows,
+}: Pick<OwnRecords, "trainingRows" | "heldOutRows" | "publicRows">): number {
+	const units = trainingRows + heldOutRows;
+	if (publicRows === undefined) return units;
+	return 2 ** Math.ceil(Math.log2(Math.max(MIN_ESTIMATED_ROWS, units, publicRows)));
+}
+
+export function refusalByMemory(
+	{
+		spec,
+		policy,
+		dataset: registered,
+		self,
+		submitter,
+	}: Pick<Judgement, "spec" | "policy" | "dataset" | "self" | "submitter">,
+	plan: JobPlan,
+	{ participants }: Participation,
+): Refusal | undefined {
+	const dataset = registered(spec.data.set);
+	const { stream, description: own } = dataset ?? {};
+	const description =
+		own && shownSchema(spec, { peer: self, submitted: submitter === self, description: own });
+	const unfed = stream?.refusal(plan.passes);
+	if (unfed !== undefined) return refusalBy(unfed, "data.cannot_stream");
+	const rows = dataset === undefined || stream !== undefined ? 0 : rowsToLoad(dataset);
+	const columns = description === undefined ? 0 : inputCount(description);
+	const list = dataset && {
+		listedRecords: listedRecords(dataset),
+		listsPersons: isKeyedByPerson(dataset.description),
+	};
+	const bytes = plan.footprintBytes({ rows, columns, participants, ...list }) + (stream?.bytes ?? 0);
+	const allowed = policy.maximumMemoryMiB * 2 ** 20;
+	if (bytes <= allowed) return undefined;
+	return refuse(
+		"policy.memory",
+		`the job needs ${Math.ceil(bytes / 2 ** 20)} MiB of memory on this node, but our policy allows ${policy.maximumMemoryMiB} (policy.maximumMemoryMiB)`,
+	);
+}
