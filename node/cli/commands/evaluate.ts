@@ -6,12 +6,13 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { evaluationResult } from "../../../src/techniques/evaluation/presentation.ts";
 import type { LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { parseInteger, parsePositive } from "../common/arguments.ts";
+import { parseInteger, parsePositive, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
-import { type BoundOptions, classColumnsOf, dimensionOf, unitOf } from "../jobs/queryArguments.ts";
+import { registeredSchema } from "../data/registeredSchema.ts";
+import { type BoundOptions, classColumnsOf, dimensionOf, unitKeysOf } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText } from "../jobs/resultText.ts";
-import { answeredJob, registeredSchema, SITES_PER_PERSON } from "./query.ts";
+import { answeredJob } from "./query.ts";
 
 const EXAMPLES = `
 Examples:
@@ -62,7 +63,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				"average at most this many rows of each person (default: 1024)",
 				parseInteger,
 			)
-			.option(...SITES_PER_PERSON)
+			.addOption(sitesPerPersonOption())
 			.option(
 				"--maximum-records <count>",
 				"public bound on one organization's test records (default: the largest public size)",
@@ -124,7 +125,7 @@ async function acrossFederation(session: Session, job: string, options: Evaluate
 		...question,
 		epsilon,
 		delta,
-		...unitOf(options, schema?.person !== undefined),
+		...unitKeysOf(options, schema?.person !== undefined),
 		sites,
 		maximumRecordsPerSite,
 	});

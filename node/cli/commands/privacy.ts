@@ -2,10 +2,11 @@
  * `althing privacy`: plans privacy budgets and tests privacy claims empirically. No command here charges a
  * budget.
  */
+
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { allocationStrategies } from "../../api/data/allocationStrategies.ts";
 import type { ParamsOf, ResultOf } from "../../rpc/methods/index.ts";
-import { parseInteger, parsePositive } from "../common/arguments.ts";
+import { parseInteger, parsePositive, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind, Session } from "../common/session.ts";
@@ -55,13 +56,6 @@ interface AuditOptions {
 	readonly significance?: number;
 }
 
-function sitesOption(): Option {
-	return new Option(
-		"--sites-per-person <count>",
-		"maximum number of organizations that hold the same person (default: 1)",
-	).argParser(parseInteger);
-}
-
 export function registerPrivacy(program: Command, bind: Bind): void {
 	const privacy = program.command("privacy").description("plan privacy budgets and test privacy claims");
 
@@ -94,7 +88,7 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 				"--phases <file>",
 				"YAML file of phases (name, rounds, samplingProbability, sensitivity, weight), instead of --rounds",
 			)
-			.addOption(sitesOption()),
+			.addOption(sitesPerPersonOption()),
 		plan,
 	);
 
@@ -106,7 +100,7 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 			.requiredOption("--rounds <rounds>", "number of rounds", parseInteger)
 			.requiredOption("--noise <multiplier>", "noise multiplier per round", parsePositive)
 			.option("--sampling <probability>", "probability that a record is sampled in a round", parsePositive, 1)
-			.addOption(sitesOption()),
+			.addOption(sitesPerPersonOption()),
 		async ({ client, out }, [dataset = ""], { rounds, noise, sampling, sitesPerPerson }) => {
 			const asked = { dataset, rounds, noiseMultiplier: noise, samplingProbability: sampling };
 			const answer = await (await client()).call("privacy.cost", { ...asked, ...given({ sitesPerPerson }) });
@@ -159,7 +153,7 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 				parsePositive,
 			)
 			.option("--frontier <epsilons>", "list the best settings for these epsilons, e.g. 0.5,1,2", parseList)
-			.addOption(sitesOption()),
+			.addOption(sitesPerPersonOption()),
 		optimize,
 	);
 

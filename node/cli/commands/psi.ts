@@ -7,8 +7,8 @@ import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { ACCEPT_KEYS, keyReportText, reviewKeys } from "../data/keyReport.ts";
+import { registeredSchema } from "../data/registeredSchema.ts";
 import { jobResultText } from "../jobs/resultText.ts";
-import { registeredSchema } from "./query.ts";
 
 const EXAMPLES = `
 Each organization must first register its records under the same dataset name, with a key column.

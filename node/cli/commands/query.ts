@@ -2,7 +2,6 @@
 
 import { Argument, type Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { PersonBounds } from "../../../src/jobs/keys/privacyUnit.ts";
 import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { roundedExact, roundedSpread } from "../../../src/jobs/results/digits.ts";
@@ -11,23 +10,24 @@ import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { queryResult } from "../../../src/techniques/queries/presentation.ts";
 import type { LocalAnswer } from "../../api/data/queries.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
-import type { RpcClient } from "../../rpc/client.ts";
-import { parseInteger, parsePositive } from "../common/arguments.ts";
+import { parseInteger, parsePositive, repeated, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { table } from "../common/text.ts";
+import { registeredSchema } from "../data/registeredSchema.ts";
 import {
 	type CohortOptions,
 	cohortKeysOf,
 	DERIVE_OPTION,
 	queryCohortOf,
+	WHERE_OPTION,
 } from "../jobs/derivationArguments.ts";
 import {
 	type BoundOptions,
 	classColumnsOf,
 	type QueryOptions,
 	querySpecOf,
-	unitOf,
+	unitKeysOf,
 	withCategories,
 } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText, warningBlocks } from "../jobs/resultText.ts";
@@ -73,14 +73,6 @@ interface AskOptions extends QueryOptions {
 	readonly timeout?: number;
 }
 
-export const SITES_PER_PERSON = [
-	"--sites-per-person <count>",
-	"number of organizations that may hold rows of the same person (default: 1)",
-	parseInteger,
-] as const;
-
-const repeated = (value: string, before: readonly string[] = []): string[] => [...before, value];
-
 export function registerQuery(program: Command, bind: Bind): void {
 	const query = program
 		.command("query")
@@ -100,11 +92,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 				"group by a categorical column, column=value,value,... or column:edge,edge,...; repeat for each dimension",
 				repeated,
 			)
-			.option(
-				"--where <condition>",
-				"filter by an SQL condition, column=value or column:min..max; repeat to require several conditions",
-				repeated,
-			)
+			.option(...WHERE_OPTION, repeated)
 			.option(...DERIVE_OPTION, repeated)
 			.option("--fractions <list>", "quantiles to compute (default: 0.25,0.5,0.75; for rowsPerPerson, 0.5)")
 			.option("--top <k>", "number of categories that topK returns", parseInteger)
@@ -133,7 +121,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 				"count at most this many of a person's rows in one cell",
 				parseInteger,
 			)
-			.option(...SITES_PER_PERSON)
+			.addOption(sitesPerPersonOption())
 			.requiredOption("--epsilon <epsilon>", "epsilon to spend on the answer", parsePositive)
 			.option("--delta <delta>", "delta to spend, e.g. 1e-6; required with --federation", parsePositive)
 			.option(
@@ -165,7 +153,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 			const { readReleaseFile } = await import("../jobs/jobFile.ts");
 			const stated = await readReleaseFile(file);
 			const hasPerson = (await registeredSchema(await client(), data))?.person !== undefined;
-			const { unit, ...flags } = unitOf(bounds, hasPerson);
+			const { unit, ...flags } = unitKeysOf(bounds, hasPerson);
 			// A unit that the file states is never replaced.
 			const release = unit
 				? { ...stated, privacy: { unit, ...(stated.privacy as object), ...flags } }
@@ -266,17 +254,4 @@ export async function answeredJob(
 		);
 	}
 	return detail;
-}
-
-/** Returns a dataset's schema, or undefined if it is not registered on this node. */
-export async function registeredSchema(
-	client: RpcClient,
-	dataset: string,
-): Promise<DatasetSchema | undefined> {
-	try {
-		return (await client.call("data.show", { name: dataset })).records as unknown as DatasetSchema;
-	} catch (error) {
-		if (error instanceof AlthingError && error.code === "data.not_found") return undefined;
-		throw error;
-	}
 }

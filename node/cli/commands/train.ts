@@ -10,11 +10,11 @@ import {
 } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
 import { rowsOf } from "../../data/files/separator.ts";
-import { sheetOption } from "../common/arguments.ts";
+import { repeated, sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { bytesText, figure, printable, table } from "../common/text.ts";
 import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
-import { DERIVE_OPTION } from "../jobs/derivationArguments.ts";
+import { DERIVE_OPTION, WHERE_OPTION } from "../jobs/derivationArguments.ts";
 import type { TrainOptions } from "../train/options.ts";
 import type { Trained } from "../train/train.ts";
 
@@ -45,11 +45,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				"average at most this many rows of each person in a round (default: the noisy median)",
 				rowCount,
 			)
-			.option(
-				"--where <condition>",
-				"filter by an SQL condition, column=value or column:min..max; repeat to require several conditions",
-				repeated,
-			)
+			.option(...WHERE_OPTION, repeated)
 			.option(...DERIVE_OPTION, repeated)
 			.option(
 				"--features <a,b>",
@@ -131,10 +127,6 @@ export function registerTrain(program: Command, bind: Bind): void {
 
 function declaring(flags: string, description: string): Option {
 	return new Option(flags, description).argParser(repeated).conflicts("description");
-}
-
-function repeated(text: string, before: readonly string[] = []): string[] {
-	return [...before, text];
 }
 
 /** A name with a comma is quoted as in CSV. */

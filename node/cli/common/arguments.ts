@@ -32,10 +32,23 @@ export function parseTime(text: string): string {
 	return new Date(time).toISOString();
 }
 
+/** Collects the values of an option that may be repeated. */
+export function repeated(text: string, before: readonly string[] = []): string[] {
+	return [...before, text];
+}
+
 /** Returns the `--sheet` option, shared by every command that reads a data file. */
 export function sheetOption(): Option {
 	return new Option(
 		"--sheet <name>",
 		"sheet of an Excel workbook; required if several sheets could hold the table",
 	);
+}
+
+/** Returns the `--sites-per-person` option, shared by queries, evaluations and planning. */
+export function sitesPerPersonOption(): Option {
+	return new Option(
+		"--sites-per-person <count>",
+		"maximum number of organizations that hold rows of the same person (default: 1)",
+	).argParser(parseInteger);
 }

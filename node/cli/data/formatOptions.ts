@@ -3,7 +3,7 @@
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { sheetOption } from "../common/arguments.ts";
+import { repeated, sheetOption } from "../common/arguments.ts";
 
 /** The values of each flag as typed, such as `comma` or `weight=comma`. */
 export interface FormatFlags {
@@ -26,9 +26,7 @@ const FLAGS = {
 /** Creates the command-line option for a format flag. */
 export function formatOption(key: keyof FormatFlags): Option {
 	const [flag, value, about] = FLAGS[key];
-	return new Option(`${flag} <${value}>`, `${about}; for all columns or one; repeatable`).argParser(
-		(text: string, before: readonly string[] = []) => [...before, text],
-	);
+	return new Option(`${flag} <${value}>`, `${about}; for all columns or one; repeatable`).argParser(repeated);
 }
 
 /** Adds the options for {@link InputFlags} and `--sheet`. */

@@ -12,6 +12,11 @@ export interface CohortOptions {
 	readonly derive?: readonly string[] | undefined;
 }
 
+export const WHERE_OPTION = [
+	"--where <condition>",
+	"filter by an SQL condition, column=value or column:min..max; repeat to require several conditions",
+] as const;
+
 export const DERIVE_OPTION = [
 	"--derive <column>",
 	"compute a column: NAME=EXPRESSION, or NAME:MIN..MAX=EXPRESSION for a number or date; repeat for each",
@@ -63,34 +68,24 @@ export function cohortKeysOf({ where = [], derive }: CohortOptions): {
  */
 export function queryCohortOf({ where = [], derive }: CohortOptions, schema: DatasetSchema | undefined) {
 	const columns = [...(schema ? readableColumns(schema) : []), ...(derive ?? []).map(derivedColumnOf)];
-	const { short, sql } = Object.groupBy(where, (text) => (isShortCondition(text, columns) ? "short" : "sql"));
+	const { short, sql } = Object.groupBy(where, (text) => (shortConditionOf(text, columns) ? "short" : "sql"));
 	return { conditions: short, keys: cohortKeysOf({ where: sql, derive }) };
 }
 
-/** Splits `column=value` or `column:min..max`. Returns undefined for an SQL expression. */
+/**
+ * Splits a `--where` of the form `column=value` or `column:min..max`. Returns undefined for an SQL expression.
+ * @param columns the dataset's columns, as far as they are known
+ */
 export function shortConditionOf(
 	text: string,
 	columns: readonly (FeatureColumn | { name: string })[],
 ): { readonly name: string; readonly sign: string; readonly value: string } | undefined {
-	if (!isShortCondition(text, columns)) return undefined;
-	const [, name = "", sign = "", value = ""] = SHORT_CONDITION.exec(text)!;
-	return { name, sign, value };
-}
-
-/**
- * Whether a `--where` has the form `column=value` or `column:min..max`. Any other is an SQL expression.
- * @param columns the dataset's columns, as far as they are known
- */
-export function isShortCondition(
-	text: string,
-	columns: readonly (FeatureColumn | { name: string })[],
-): boolean {
 	const [, name = "", sign, value = ""] = SHORT_CONDITION.exec(text) ?? [];
-	if (sign === undefined) return false;
+	if (sign === undefined) return undefined;
 	const column = columns.find((one) => caseless(one.name) === caseless(name));
 	if (column === undefined && /[<>!'"()*/+%]|\S\s+\S/.test(name) && !(sign === ":" && value.includes("..")))
-		return false;
+		return undefined;
 	// A category may look like SQL, as in income=>50K.
 	const isListed = column !== undefined && "values" in column && categoryIndex(column.values)(value) >= 0;
-	return isListed || !SQL_IN_VALUE.test(value);
+	return isListed || !SQL_IN_VALUE.test(value) ? { name, sign, value } : undefined;
 }

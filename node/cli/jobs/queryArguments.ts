@@ -56,7 +56,7 @@ export function querySpecOf(
 		...(levels === undefined ? {} : { levels }),
 		...(maximumRecords === undefined ? {} : { maximumRecordsPerSite: maximumRecords }),
 		...(where === undefined ? {} : { where: where.map((text) => conditionOf(text, holdsClasses)) }),
-		privacy: { epsilon, ...(delta === undefined ? {} : { delta }), ...unitOf(options, hasPerson) },
+		privacy: { epsilon, ...(delta === undefined ? {} : { delta }), ...unitKeysOf(options, hasPerson) },
 	};
 }
 
@@ -64,7 +64,7 @@ export function querySpecOf(
  * Returns the keys of `privacy` that make the person the unit, if the dataset has one or a bound is given. The node
  * refuses a bound on a dataset without a person.
  */
-export function unitOf(options: BoundOptions, hasPerson: boolean): BoundOptions & { unit?: "person" } {
+export function unitKeysOf(options: BoundOptions, hasPerson: boolean): BoundOptions & { unit?: "person" } {
 	const given = (["rowsPerPerson", "cellsPerPerson", "rowsPerCell", "sitesPerPerson"] as const).flatMap(
 		(key) => (options[key] === undefined ? [] : [[key, options[key]]]),
 	);

@@ -1,6 +1,6 @@
 /** The options `--where` and `--derive`. */
 import { expect, it } from "vitest";
-import { derivedColumnOf, isShortCondition } from "../../../node/cli/jobs/derivationArguments.ts";
+import { derivedColumnOf, shortConditionOf } from "../../../node/cli/jobs/derivationArguments.ts";
 
 const COLUMNS = [
 	{ name: "age" },
@@ -17,7 +17,7 @@ it.each([
 	"income=low or none",
 	"typo=A",
 	"mean radius:1..2",
-])("keeps the meaning of --where %s", (text) => expect(isShortCondition(text, COLUMNS)).toBe(true));
+])("keeps the meaning of --where %s", (text) => expect(shortConditionOf(text, COLUMNS)).toBeDefined());
 
 it.each([
 	"age > 50",
@@ -28,7 +28,7 @@ it.each([
 	"age - 1 = 4",
 	"not ill",
 	"(age = 5)",
-])("reads --where %s as SQL", (text) => expect(isShortCondition(text, COLUMNS)).toBe(false));
+])("reads --where %s as SQL", (text) => expect(shortConditionOf(text, COLUMNS)).toBeUndefined());
 
 it("reads --derive with and without bounds", () => {
 	expect(derivedColumnOf("old=age >= 65")).toEqual({ name: "old", expression: "age >= 65" });
