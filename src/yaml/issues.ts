@@ -137,6 +137,9 @@ function isStock({ message }: ZodIssue): boolean {
 }
 
 function unknownKey(name: string, known: readonly string[]): string {
+	// YAML splits `{ expression: least(a, b) }` at the comma, which leaves the key `b)`.
+	if (/^[^(]*\)/.test(name))
+		return `unknown key ${quoted(name)}; inside { }, a comma ends a value, so put the whole value in double quotes`;
 	const allowed = known.length === 0 ? "" : `; allowed keys: ${known.join(", ")}`;
 	return `unknown key ${quoted(name)}${suggestion(name, known)}${allowed}`;
 }

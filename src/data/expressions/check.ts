@@ -90,6 +90,7 @@ function typedOf(node: Syntax, scope: Scope): Typed {
 			return prefixed(steps, node.operator, operands()[0]);
 		case "binary": {
 			const [a, b] = operands();
+			refuseNullEquality(node, a, b);
 			return BINARY.get(node.operator)!(steps, a, b);
 		}
 		case "in":
@@ -125,6 +126,14 @@ function columnAdvice(name: string, names: readonly string[]): string {
 	const meant = name.length > 64 ? undefined : nearest(name, names);
 	if (meant !== undefined) return `Did you mean ${quotedName(meant)}?`;
 	return `Use one of ${shortList(names, quotedName)}, and put texts in 'single quotes'.`;
+}
+
+/** SQL accepts `x = null`, which no row satisfies. With noise, the empty cohort would cost budget and go unnoticed. */
+function refuseNullEquality({ operator }: Syntax<"binary">, ...operands: Operand[]): void {
+	const literal = operands.find(({ node }) => node.kind === "null");
+	if (literal === undefined || (operator !== "=" && operator !== "<>")) return;
+	const test = operator === "=" ? "is null" : "is not null";
+	throw invalid(literal.node.position, `\`${operator} null\` is never true. Write \`${test}\`.`);
 }
 
 function prefixed(steps: StepList, operator: string, operand: Operand): Typed {

@@ -14,22 +14,28 @@ export const expressionKey = z.string().min(1).max(MAX_DERIVATION_LENGTH);
 const number = z.number().min(-MAX_DERIVED_MAGNITUDE).max(MAX_DERIVED_MAGNITUDE);
 const date = z.iso.date("must be a date such as 1980-12-31");
 
-const derivedColumn = z.strictObject({
-	expression: expressionKey.describe(
-		"SQL expression over the schema's columns and earlier derived columns. A condition gives a yes-no column, and texts or bins give a category.",
-	),
-	bounds: z
-		.union([z.tuple([number, number]), z.tuple([date, date])])
-		.refine(([least, largest]) => least < largest, "the lower bound must be below the upper one")
-		.optional()
-		.describe("Public minimum and maximum, required for a number or a date. Models clamp values to them."),
-	missing: z
-		.union([number, z.boolean(), z.enum(["yes", "no"]), date])
-		.optional()
-		.describe(
-			"Public value that replaces null in a model, next to an input that marks it as missing. The default is the middle of the bounds, or no.",
+const derivedColumn = z.strictObject(
+	{
+		expression: expressionKey.describe(
+			"SQL expression over the schema's columns and earlier derived columns. A condition gives a yes-no column, and texts or bins give a category.",
 		),
-});
+		bounds: z
+			.union([z.tuple([number, number]), z.tuple([date, date])])
+			.refine(([least, largest]) => least < largest, "the lower bound must be below the upper one")
+			.optional()
+			.describe("Public minimum and maximum, required for a number or a date. Models clamp values to them."),
+		missing: z
+			.union([number, z.boolean(), z.enum(["yes", "no"]), date])
+			.optional()
+			.describe(
+				"Public value that replaces null in a model, next to an input that marks it as missing. The default is the middle of the bounds, or no.",
+			),
+	},
+	{
+		error: ({ input }) =>
+			typeof input === "string" ? "must be a mapping such as { expression: age > 50 }" : undefined,
+	},
+);
 
 const namedColumn = derivedColumn.extend({
 	name: normalizedText

@@ -5,6 +5,7 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { parseConfig } from "../../../node/config/loadConfig.ts";
 import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
+import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
 import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import { checkValue, MAX_ISSUES } from "../../../src/yaml/issues.ts";
 
@@ -42,6 +43,16 @@ describe("a validation error says what is allowed, once", () => {
 		[z.int().min(1), undefined, "key: is missing; it must be an integer of at least 1"],
 		[z.number().positive().max(100), 0, "key: must be a number above 0 and at most 100"],
 		[z.number().min(0).lt(1), 1, "key: must be a number of at least 0 and below 1"],
+		[
+			z.strictObject({ sql: z.string() }),
+			parse("{ sql: least(a, b) }"),
+			'key.b): unknown key "b)"; inside { }, a comma ends a value, so put the whole value in double quotes',
+		],
+		[
+			derivationKeys,
+			{ derive: { ill: "x > 0" } },
+			"key.derive.ill: must be a mapping such as { expression: age > 50 }",
+		],
 		[z.boolean(), 3, "key: must be true or false"],
 		[z.string().min(1).max(8), "a secret value", "key: must be text of 1 to 8 characters"],
 		[z.string().regex(/^[0-9a-f]{64}$/), "x", "key: must be 64 lowercase hexadecimal digits"],

@@ -128,6 +128,8 @@ test.each([
 	["round(x, y)", 10, "whole number"],
 	["round(x, 16)", 10, "from -15 to 15"],
 	["null", 1, "always null"],
+	["x = null", 5, "Write `is null`"],
+	["p and null != ward", 7, "Write `is not null`"],
 	["ward not like 'i%'", 10, "List the values with `in`"],
 	["d + interval 30 day", 5, "d + 30"],
 	["d < current_date", 5, "Write a date"],
