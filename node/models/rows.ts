@@ -10,6 +10,7 @@ import {
 import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { labelNamesOf } from "../../src/data/schema.ts";
 import { unitOf } from "../../src/learning/formats/describedRecords.ts";
 import type { PredictedRow, Predictions } from "../api/jobs/models.ts";
 import { type Cell, codeReader } from "./cells.ts";
@@ -208,7 +209,7 @@ export function namedPredictions(
 		...outputs.subarray(row * width, (row + 1) * width),
 	]);
 	if (label.kind === "number") return { names: [label.column], outputs: perRow };
-	const classes = label.kind === "class" ? label.classes : [];
+	const classes = labelNamesOf(label);
 	const probabilities = perRow.map((values) => {
 		const [one = 0] = values;
 		// A binary model outputs only the probability of class 1.

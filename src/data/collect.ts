@@ -1,4 +1,5 @@
 /** Loads a record source into memory. The records are bit for bit the same as those of a streamed pass. */
+
 import { AlthingError } from "../../crypto/error.ts";
 import type { Rows } from "./batches/plannedBatches.ts";
 import { type Part, passOver } from "./batches/streamedPass.ts";
@@ -10,7 +11,7 @@ import { isKeyedByPerson, keyColumnsOf } from "./features/keyColumns.ts";
 import { matchesNobody } from "./keys/fields.ts";
 import { PERSON_WORDS } from "./persons/personIds.ts";
 import { groupedByPerson } from "./persons/personOrder.ts";
-import { type DatasetSchema, isEffective } from "./schema.ts";
+import { type DatasetSchema, isEffective, labelNamesOf } from "./schema.ts";
 import type { SplitDataset } from "./split/partition.ts";
 import { changed, isLegacySplit, type Split } from "./split/split.ts";
 
@@ -32,7 +33,7 @@ export async function collectParts(request: {
 	const { source, description, split, trainingRows, heldOutRows, signal } = request;
 	const { inputs } = new FeatureEncoder(description.features);
 	const columns = inputs.length === source.columns.length ? source.columns : inputs;
-	const labelNames = description.label.kind === "class" ? description.label.classes : [];
+	const labelNames = labelNamesOf(description.label);
 	const persons = split.kind === "person" ? new PersonsOfParts(trainingRows, heldOutRows) : undefined;
 	const roomFor = (rows: number) => ({
 		features: sharedFloats(rows * inputs.length),
@@ -145,7 +146,7 @@ export async function collectRecords(
 		labels: joined(labels, new Float64Array(rows)),
 		rows,
 		columns: source.columns,
-		labelNames: label.kind === "class" ? label.classes : [],
+		labelNames: labelNamesOf(label),
 		...(key === undefined ? {} : { keys }),
 	};
 	// A source without rows yields no chunk, so only the schema shows that it has persons.

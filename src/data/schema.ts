@@ -145,6 +145,11 @@ export type Derivation = z.infer<typeof derivationSchema>;
 export type DatasetSchema = z.infer<typeof datasetSchemaShape>;
 export type EffectiveSchema = DatasetSchema & { readonly derivation: Derivation };
 
+/** Returns the public classes of a label. Any other kind of label has none. */
+export function labelNamesOf(label: DatasetSchema["label"]): string[] {
+	return label.kind === "class" ? label.classes : [];
+}
+
 /** Returns the unit of privacy that a schema requires. */
 export function privacyUnitOf({ person }: Pick<DatasetSchema, "person">): "record" | "person" {
 	return person === undefined ? "record" : "person";

@@ -16,6 +16,9 @@ export const cohortParams = {
 	derive: z.union([jsonObject, z.array(jsonObject)]).optional(),
 };
 
+/** The errors of a cohort or a derived column that does not fit the schema. */
+export const COHORT_ERRORS = ["data.bad_derivation", "expression.invalid", "expression.too_large"] as const;
+
 /** A dataset, or a cohort of it. */
 export type QueriedSet = { readonly dataset: string } & z.infer<z.ZodObject<typeof cohortParams>>;
 

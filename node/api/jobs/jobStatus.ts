@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { STEPS } from "../../../protocols/wait.ts";
+import { derivation } from "../../../src/audit/entryTypes/facts.ts";
 import { jsonObject, peerId } from "../common.ts";
 import { schemaFit } from "../data/offers.ts";
 import { jobDetail, jobSummary, unitFields } from "./jobs.ts";
@@ -64,7 +65,7 @@ export const jobCheck = z.object({
 			promise: z.object({ epsilon: z.number(), delta: z.number(), ...unitFields }).optional(),
 			disclosure: jobDetail.shape.disclosure,
 			/** The cohort, derived columns, label and features, if the job chooses any. */
-			derivation: z.array(z.object({ label: z.string(), value: z.string() })).optional(),
+			derivation,
 			/** The local dataset's budget before the job and after all of its rounds. */
 			budget: jobDetail.shape.here.unwrap().shape.budget,
 		})

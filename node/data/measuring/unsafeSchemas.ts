@@ -6,11 +6,13 @@
  * them left. The dataset is removed as by `data remove`, so its budget stays spent, and the next `althing
  * train` measures the file again.
  */
+
 import { z } from "zod";
 import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
 import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { labelNamesOf } from "../../../src/data/schema.ts";
 import { NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
 import type { Store } from "../../store/index.ts";
 import { isIdentifierName } from "../describing/identifiers.ts";
@@ -205,7 +207,7 @@ function isMeasuredFrom(
 
 /** Whether a measured schema has values of the records: categories, or classes other than a public pair such as yes and no. */
 function listsValues(description: DatasetSchema): boolean {
-	const classes = description.label.kind === "class" ? description.label.classes : [];
+	const classes = labelNamesOf(description.label);
 	const isPair = classes.length === 2 && classes.some((one, i) => counterpartOf(one) === classes[1 - i]);
 	return categoriesOf(description).length > 0 || (classes.length > 0 && !isPair);
 }

@@ -12,7 +12,7 @@ import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.
 import { Examples } from "../../../src/techniques/trees/rounds/examples.ts";
 import { RoundSums } from "../../../src/techniques/trees/rounds/roundSums.ts";
 import { decodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
-import { type JobRecords, passOfJob, personsOf, registeredSizes } from "./jobRecords.ts";
+import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { personsOfJob } from "./personPass.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 
@@ -87,7 +87,7 @@ function plannedRounds(job: JobRecords, { spec, encoder, person }: Table): Plann
 	} as const;
 	const here = {
 		features: encoder.width,
-		trainingRows: person ? personsOf(job.records).training : registeredSizes(job.records).trainingRows,
+		trainingRows: person ? personCountsOf(job.records).training : registeredSizes(job.records).trainingRows,
 		memoryMiB: job.batchMemoryMiB,
 	};
 	try {

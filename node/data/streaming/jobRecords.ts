@@ -44,7 +44,7 @@ export function registeredSizes(records: StreamedRecords): Sizes {
 }
 
 /** @throws AlthingError `data.no_person` */
-export function personsOf({ persons }: StreamedRecords): PersonCounts {
+export function personCountsOf({ persons }: StreamedRecords): PersonCounts {
 	if (persons === undefined) throw noPerson();
 	return persons;
 }

@@ -31,7 +31,7 @@ import {
 import { evaluatesCurve } from "../../../src/techniques/training/plan/plan.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
-import { type JobRecords, passOfJob, personsOf, registeredSizes } from "./jobRecords.ts";
+import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { PersonEvaluation } from "./personEvaluation.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 
@@ -71,7 +71,7 @@ export class JobStream {
 			throw new AlthingError("data.cannot_stream", `This job cannot stream: ${work}.`);
 		this.#work = work;
 		this.#byPerson = personBounds(spec.privacy) && new PersonEvaluation(options);
-		this.#trainingRows = this.#byPerson ? personsOf(records).training : records.trainingRows;
+		this.#trainingRows = this.#byPerson ? personCountsOf(records).training : records.trainingRows;
 		const here = {
 			features: inputCount(records.description),
 			trainingRows: this.#byPerson ? this.#trainingRows : registeredSizes(records).trainingRows,

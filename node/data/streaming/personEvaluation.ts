@@ -6,7 +6,7 @@ import { personAt, personKey } from "../../../src/data/persons/personHash.ts";
 import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
 import { takeRows } from "../../../src/learning/batch.ts";
 import type { EngineTrainer, Evaluation } from "../../../src/learning/trainer.ts";
-import { type JobRecords, passOfJob, personsOf, registeredSizes } from "./jobRecords.ts";
+import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 
 /** The cached rows and the persons' sums each get this fraction of the batch memory. */
 const MEMORY_SHARE = 1 / 8;
@@ -29,7 +29,7 @@ export class PersonEvaluation {
 		const roomBytes = batchMemoryMiB * 2 ** 20 * MEMORY_SHARE;
 		this.#job = job;
 		this.#shards = Math.ceil(
-			personsOf(records).heldOut / Math.min(MAX_PERSONS_AT_ONCE, roomBytes / PERSON_BYTES),
+			personCountsOf(records).heldOut / Math.min(MAX_PERSONS_AT_ONCE, roomBytes / PERSON_BYTES),
 		);
 		const rowBytes = 4 * (inputCount(records.description) + 1 + PERSON_WORDS);
 		this.#fitsCache = registeredSizes(records).heldOutRows * rowBytes <= roomBytes;

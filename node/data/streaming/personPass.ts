@@ -5,7 +5,7 @@ import type { ColumnChunk } from "../../../src/data/columns.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
 import { boundedBlocks } from "../../../src/data/persons/boundedRows.ts";
 import { personGroups } from "../../../src/data/persons/personGroups.ts";
-import { prepare } from "../../../src/data/schema.ts";
+import { labelNamesOf, prepare } from "../../../src/data/schema.ts";
 import { changed, rowsOfPart, splitterOf } from "../../../src/data/split/split.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import type { JobRecords } from "./jobRecords.ts";
@@ -24,7 +24,7 @@ export async function* personsOfJob(
 	}: { readonly part: Part; readonly rowsPerPerson: number; readonly blockRows: number },
 ): AsyncIterable<Dataset> {
 	const { description, splitKey: key, split: kind, trainingRows, heldOutRows } = records;
-	const labelNames = description.label.kind === "class" ? description.label.classes : [];
+	const labelNames = labelNamesOf(description.label);
 	const source = await open();
 	try {
 		const isInPart = rowsOfPart(

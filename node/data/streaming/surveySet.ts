@@ -40,7 +40,8 @@ export async function surveySet(set: SurveyedSet, signal: AbortSignal): Promise<
 	return { ...surveyed, summary: withWarnings(surveyed.summary, warnings) };
 }
 
-type Parts = Pick<Surveyed, "split" | "dealtBy" | "heldOutRows" | "occurrences" | "persons">;
+/** How the records divide into the training and test sets. */
+type SplitCounts = Pick<Surveyed, "split" | "dealtBy" | "heldOutRows" | "occurrences" | "persons">;
 
 async function surveyAt(
 	location: StreamedLocation,
@@ -76,7 +77,7 @@ async function surveyAt(
 		const allColumns = digestOfNames(source.allColumns);
 		const cellColumns = digestOfNames(source.cellColumns ?? source.allColumns);
 		const byPerson = personSurvey?.finish();
-		const parts = async (): Promise<Parts> => {
+		const countSplit = async (): Promise<SplitCounts> => {
 			if (byPerson !== undefined) {
 				const { heldOutRows, persons } = byPerson;
 				// The file's name for the column: a mapping that takes the persons from another one is another split.
@@ -95,9 +96,9 @@ async function surveyAt(
 				occurrences: { assignment, repeatedRows },
 			};
 		};
-		const counted = await parts();
-		const isWarned = description.person === undefined && set.known === undefined;
-		const warnings = isWarned ? await repetitionWarnings(source, local, keys.finish(), signal) : [];
+		const counted = await countSplit();
+		const checksRepeats = description.person === undefined && set.known === undefined;
+		const warnings = checksRepeats ? await repetitionWarnings(source, local, keys.finish(), signal) : [];
 		// The file must not have changed while it was counted.
 		await requireUnchanged(location);
 		return {

@@ -1,8 +1,10 @@
 /** Worker tasks for differentially private queries on this organization's own records. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { labelNamesOf } from "../../../src/data/schema.ts";
 import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { planLocally } from "../../../src/techniques/queries/local.ts";
@@ -47,7 +49,7 @@ export function costOfQuestion(data: QueriedData, question: Question): QuestionC
 		labels: new Float64Array(0),
 		rows: 0,
 		columns: data.columns,
-		labelNames: label.kind === "class" ? label.classes : [],
+		labelNames: labelNamesOf(label),
 	};
 	if (question.kind === "release") {
 		releaseQueries({ dataset, label, features }, question.spec);

@@ -1,5 +1,6 @@
 /** Methods that evaluate a trained model on test sets. */
 
+import { COHORT_ERRORS } from "../../api/data/queries.ts";
 import {
 	federatedEvaluationRequest,
 	localEvaluation,
@@ -12,9 +13,7 @@ const errors = [
 	"model.not_found",
 	"model.clustered",
 	"data.not_found",
-	"data.bad_derivation",
-	"expression.invalid",
-	"expression.too_large",
+	...COHORT_ERRORS,
 	"evaluation.other_records",
 	"evaluation.bad_groups",
 	"query.unknown_column",

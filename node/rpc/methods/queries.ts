@@ -1,10 +1,9 @@
 /** The `query.*` methods: local queries. A federated query runs as a job. */
+
 import { z } from "zod";
 import { jsonObject, shortName } from "../../api/common.ts";
-import { cohortParams, localAnswer, localRelease } from "../../api/data/queries.ts";
+import { COHORT_ERRORS, cohortParams, localAnswer, localRelease } from "../../api/data/queries.ts";
 import { defineMethod } from "../registry.ts";
-
-const COHORT_ERRORS = ["data.bad_derivation", "expression.invalid", "expression.too_large"] as const;
 
 export const queryMethods = [
 	defineMethod({

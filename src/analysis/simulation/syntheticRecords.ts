@@ -3,11 +3,13 @@
  * simulated model has the right size. A schema says nothing about the difficulty of the task, so the caller
  * specifies it.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
 import type { Bounds } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
+import { labelNamesOf } from "../../data/schema.ts";
 import { seededRandomForTests } from "../../data/testnetPartition.ts";
 
 /** The number of latent factors, and the share of a column's variance that they explain. */
@@ -37,7 +39,7 @@ export function syntheticRecords(
 ): Dataset {
 	const { label } = description;
 	const encoder = new FeatureEncoder(description.features);
-	const labelNames = label.kind === "class" ? label.classes : [];
+	const labelNames = labelNamesOf(label);
 	const outputs = Math.max(1, labelNames.length);
 	const chance = label.kind === "class" ? 1 / outputs : 0;
 	if (label.kind === "none" || encoder.width === 0) throw refusal("the schema needs features and a label");

@@ -2,10 +2,12 @@
  * The groups that an evaluation compares. As in queries, they are defined by one column and its public
  * categories or bin edges.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset, Floats } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
+import { labelNamesOf } from "../../data/schema.ts";
 import { cellOf, listedValues, type QueryRecords } from "../queries/records.ts";
 import { cellCount, type Dimension, dimensionSchema } from "../queries/spec.ts";
 
@@ -29,7 +31,7 @@ function queried(
 	{ description: { label, features }, columns }: DescribedColumns,
 	codes: Codes,
 ): QueryRecords {
-	const labelNames = label.kind === "class" ? label.classes : [];
+	const labelNames = labelNamesOf(label);
 	return { dataset: { ...codes, columns, labelNames }, label, features: columnsOf(features) };
 }
 

@@ -2,6 +2,7 @@
 
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
+import { labelNamesOf } from "../../data/schema.ts";
 import { exactSums } from "./localVector.ts";
 import { namedColumns } from "./namedColumns.ts";
 import { layoutOf } from "./plan.ts";
@@ -20,7 +21,7 @@ export function requireAnswerable(spec: QuerySpec, { features, label }: DatasetS
 		rows: 0,
 		// If the schema only counts its columns, only the participants know their names.
 		columns: isNamed ? features.columns.map(({ name }) => name) : namedColumns(spec),
-		labelNames: label.kind === "class" ? label.classes : [],
+		labelNames: labelNamesOf(label),
 	};
 	exactSums(
 		{ dataset, label, features: isNamed ? columnsOf(features) : undefined },

@@ -9,6 +9,7 @@ import type { CodedRecords } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import { type GroupingOptions, personGroups } from "../../data/persons/personGroups.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
+import { labelNamesOf } from "../../data/schema.ts";
 import { exactSums } from "./localVector.ts";
 import { layoutOf } from "./plan.ts";
 import type { QuerySpec } from "./spec.ts";
@@ -25,7 +26,7 @@ export async function streamedSums(
 	pass: Pick<GroupingOptions, "memoryMiB" | "folder" | "signal">,
 ): Promise<Float64Array> {
 	const { label } = description;
-	const labelNames = label.kind === "class" ? label.classes : [];
+	const labelNames = labelNamesOf(label);
 	const features = columnsOf(description.features);
 	const { length } = layoutOf(spec);
 	const sums = new Float64Array(length);
