@@ -169,7 +169,7 @@ function report(trained: Trained, notProtected: string): string {
 			? ["That total includes charges per record, so it is not a guarantee per person."]
 			: []),
 		`Not protected: ${notProtected}.`,
-		`Predict with \`althing model predict ${job.slice(0, 12)} FILE\`.`,
+		`Predict with \`althing model predict ${job.slice(0, 12)} FILE\`, after \`althing start\` if the node is not running.`,
 	].join("\n");
 }
 
