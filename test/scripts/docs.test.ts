@@ -86,7 +86,7 @@ describe("paths in ARCHITECTURE.md", () => {
 describe("commands in the documentation", () => {
 	/** The words of a shell line up to a pipe, redirection, comment or the next command. */
 	function words(line: string): string[] {
-		const plain = line.replace(/\s#.*$/, "").split(/[|;]| 2>|>/)[0] ?? "";
+		const [plain] = /^(?:"[^"]*"|(?!\s#| 2>)[^|;>])*/.exec(line)!;
 		return [...plain.matchAll(/"[^"]*"|\S+/g)].map(([word]) => word.replaceAll('"', ""));
 	}
 
