@@ -2,6 +2,8 @@
 import type { ValueType } from "../expressions/expression.ts";
 import type { DerivedColumn } from "../features/derivationKeys.ts";
 import { dayOf, type FeatureColumn } from "../features/featureColumns.ts";
+import { missingIndicator } from "../features/featureEncoder.ts";
+import type { DatasetSchema } from "../schema.ts";
 import { invalidDerivation } from "./compile.ts";
 
 const DAY_MS = 86_400_000;
@@ -45,6 +47,14 @@ export function derivedFeature({ name, bounds, missing }: DerivedColumn, type: V
 	if (typeof fill !== "string" || fill < least || fill > largest)
 		throw refuse("`missing` must be a date within the bounds.");
 	return { name, kind: "date", bounds: [least, largest], missing: fill };
+}
+
+/**
+ * Names the missing indicators that derived columns may have among a model's inputs. Even a sum is null if it
+ * overflows, so the user cannot leave them out, and one that is never set is no reason for a warning.
+ */
+export function derivedIndicators({ derivation }: DatasetSchema): ReadonlySet<string> {
+	return new Set(derivation?.columns.map(({ name }) => missingIndicator(name)));
 }
 
 function middleDate(first: string, last: string): string {

@@ -80,7 +80,12 @@ function inputNames(column: FeatureColumn): string[] {
 	const { name } = column;
 	if (column.kind === "category")
 		return [...column.values.map((value) => `${name} = ${value}`), `${name}: other`];
-	return column.missing === undefined ? [name] : [name, `${name}: missing`];
+	return column.missing === undefined ? [name] : [name, missingIndicator(name)];
+}
+
+/** The name of the input that is 1 where a column's value is missing. */
+export function missingIndicator(column: string): string {
+	return `${column}: missing`;
 }
 
 function numericBounds(column: Exclude<FeatureColumn, { kind: "category" }>): Bounds {

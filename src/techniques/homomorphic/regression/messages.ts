@@ -69,6 +69,8 @@ const SHAPES = {
 		slopes: reals.optional(),
 		offsets: reals.optional(),
 		labelScale: z.strictObject({ slope: z.number(), offset: z.number() }).optional(),
+		/** The missing indicators of derived columns that are null in no training record. */
+		unsetIndicators: names.optional(),
 	}),
 	/** The result for a recipient: both organizations' parts. */
 	result: z.strictObject({ parts: some(2) }),

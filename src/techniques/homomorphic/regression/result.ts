@@ -27,7 +27,11 @@ export function resultOf(spec: EncryptedJob, learned: Uint8Array): object {
 	const parts = read("result", learned).parts.map((part) => read("part", part));
 	const [submitter, other] = parts as [Part, Part];
 	const weights = weightsOf(spec, submitter, other);
-	const aliased = weights.filter(({ coefficient }) => coefficient === null).map(({ column }) => column);
+	const isUnset = ({ column, organization }: Weight) =>
+		(organization === "submitter" ? submitter : other).unsetIndicators?.includes(column);
+	const aliased = weights
+		.filter((one) => one.coefficient === null && !isUnset(one))
+		.map(({ column }) => column);
 	return {
 		...warningsField([
 			isLeastSquares(spec) ? notConverged(spec, submitter, other) : UNCHECKED,

@@ -3,6 +3,7 @@
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Dataset, type Floats, gather } from "../../../data/dataset.ts";
+import { derivedIndicators } from "../../../data/derivation/derivedFeature.ts";
 import { type DatasetSchema, prepareAs } from "../../../data/schema.ts";
 import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
 import { MATRIX_SCALE } from "./gradient.ts";
@@ -29,7 +30,7 @@ export interface StageRecords {
 	readonly heldOutLabels?: Float64Array;
 	/** The number of shared records in the training set. */
 	readonly trainedRecords: number;
-	readonly units: Pick<Part, "slopes" | "offsets" | "labelScale">;
+	readonly units: Pick<Part, "slopes" | "offsets" | "labelScale" | "unsetIndicators">;
 	/** Present in the first stage of least squares. */
 	readonly preconditioner?: ReturnType<typeof preconditionerOf>;
 }
@@ -60,13 +61,17 @@ export const encryptedWorkerTasks: EncryptedWorkerTasks = {
 		const hasConstant = holdsLabels || isLeastSquares(spec);
 		const names = hasConstant ? [...dataset.columns, "constant"] : dataset.columns;
 		const inputsOf = (some: Dataset<Float64Array>) => featuresOf(some, names.length, isLeastSquares(spec));
+		const unset = isLast(spec, stage) ? unsetIndicators({ ...dataset, rows: first }, description) : [];
 		const result: StageRecords = {
 			digest,
 			names,
 			features: inputsOf(trained),
 			heldOutFeatures: inputsOf(heldOut),
 			trainedRecords: first,
-			units: unitsOf(description, hasConstant, holdsLabels),
+			units: {
+				...unitsOf(description, hasConstant, holdsLabels),
+				...(unset.length > 0 && { unsetIndicators: unset }),
+			},
 			...(holdsLabels
 				? { labels: Float64Array.from(trained.labels), heldOutLabels: Float64Array.from(heldOut.labels) }
 				: {}),
@@ -78,6 +83,18 @@ export const encryptedWorkerTasks: EncryptedWorkerTasks = {
 	},
 	drawNoise: async () => ({ result: {} }),
 };
+
+function unsetIndicators(
+	{ columns, features, rows }: Dataset<Float64Array>,
+	description: DatasetSchema,
+): string[] {
+	const indicators = derivedIndicators(description);
+	const isSet = (input: number) => {
+		for (let row = 0; row < rows; row++) if (features[row * columns.length + input] !== 0) return true;
+		return false;
+	};
+	return columns.filter((name, input) => indicators.has(name) && !isSet(input));
+}
 
 /**
  * Scales the records. Errors name no record, because they reach the other organization, for which a position

@@ -1,4 +1,5 @@
 /** Builds the result of a logistic regression from the opened values. */
+import { derivedIndicators } from "../../../../data/derivation/derivedFeature.ts";
 import type { DatasetSchema } from "../../../../data/schema.ts";
 import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import type { Opened } from "../../program.ts";
@@ -40,11 +41,12 @@ export function logisticTable(choice: LogisticChoice, opened: Opened, descriptio
 	const { outputs } = opened;
 	const names = featureNames(choice, description);
 	const scales = featureScales(choice, description);
+	const indicators = derivedIndicators(description);
 	const classifier = numbersIn(opened, "coefficients");
 	const isIrls = outputs.isConverged !== undefined;
 	const hasLikelihood = outputs.estimates !== undefined;
 	const { values, standardErrors, warnings }: Estimates = hasLikelihood
-		? maximumLikelihood(opened, names, rowsOf(choice).all * opened.contributors)
+		? maximumLikelihood(opened, names, indicators, rowsOf(choice).all * opened.contributors)
 		: { values: classifier, warnings: [isIrls ? penalized(choice.l2 ?? CLASSIFIER_L2) : APPROXIMATE] };
 	const perUnit = (value: number | null | undefined, i: number) =>
 		value === null || value === undefined ? null : value / scales[i]!.halfWidth;
@@ -65,9 +67,10 @@ export function logisticTable(choice: LogisticChoice, opened: Opened, descriptio
 	return {
 		coefficients,
 		intercept: classifier.at(-1),
-		baselineLogOdds: values.includes(null)
+		// A missing indicator is 0 at the baseline, so it needs no estimate.
+		baselineLogOdds: values.some((value, i) => value === null && !indicators.has(names[i]!))
 			? null
-			: scales.reduce((left, { centre }, i) => left - perUnit(values[i], i)! * centre, values.at(-1)!),
+			: scales.reduce((left, { centre }, i) => left - (perUnit(values[i], i) ?? 0) * centre, values.at(-1)!),
 		converged: isIrls ? isConverged && outputs.hasEstimates?.[0] !== 0n : null,
 		accuracy: tested === 0 ? null : right / tested,
 		testedRecords: tested,
@@ -96,8 +99,16 @@ const OTHER_SCALE: AnswerWarning = {
 		"The fields coefficient and intercept are a classifier's weights for features scaled to [-1, 1], not log odds ratios. Read oddsRatio, logOddsRatio and baselineLogOdds instead.",
 };
 
-/** @param rows the total number of rows of all organizations, including padding */
-function maximumLikelihood(opened: Opened, names: readonly string[], rows: number): Estimates {
+/**
+ * @param indicators inputs that are usually constant. If one depends on another feature instead, the warnings name that.
+ * @param rows the total number of rows of all organizations, including padding
+ */
+function maximumLikelihood(
+	opened: Opened,
+	names: readonly string[],
+	indicators: ReadonlySet<string>,
+	rows: number,
+): Estimates {
 	const values = numbersIn(opened, "estimates");
 	if (opened.outputs.hasEstimates![0] === 0n)
 		return { values: values.map(() => null), warnings: [NO_ESTIMATES] };
@@ -112,7 +123,7 @@ function maximumLikelihood(opened: Opened, names: readonly string[], rows: numbe
 		warnings: [
 			aboutColumns(
 				"mpc.wide_bounds",
-				names.filter((_, i) => isUnresolved(i)),
+				names.filter((name, i) => isUnresolved(i) && !indicators.has(name)),
 				(unresolved) =>
 					`There is no odds ratio for ${unresolved}: the values are constant, or vary too little for bounds so wide, and the other estimates may not be fully adjusted for them. Narrow the bounds, or leave these features out.`,
 			),

@@ -1,5 +1,6 @@
 /** The descent to least squares and its convergence check, with the encrypted products replaced by plain ones. */
 import { expect, it } from "vitest";
+import { effectiveSchema } from "../../../../../src/data/derivation/effectiveSchema.ts";
 import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
 import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
 import { warningsIn } from "../../../../../src/jobs/results/answerWarnings.ts";
@@ -23,6 +24,10 @@ import { encryptedWorkerTasks } from "../../../../../src/techniques/homomorphic/
 
 const BATCH = 512;
 const NOISE = 2;
+const DERIVED = {
+	derive: [{ name: "c", expression: "b + 0", bounds: [-6, 12] as [number, number] }],
+	features: ["c"],
+};
 
 /** y = 3 + 2 a - b + noise, where a and b have this correlation. The submitter has a. */
 function sample(records: number, correlation: number) {
@@ -46,7 +51,14 @@ function reference({ a, b, y }: ReturnType<typeof sample>, records: number) {
 	};
 }
 
-async function fitted(records: number, correlation: number, steps: number, otherName = "b") {
+/** @param derived the other organization's column is derived, and this gives its value from b */
+async function fitted(
+	records: number,
+	correlation: number,
+	steps: number,
+	otherName = "b",
+	derived?: (b: number) => number,
+) {
 	const spec = encryptedJobSchema.parse({
 		name: "trial",
 		technique: "homomorphic_encryption",
@@ -60,10 +72,19 @@ async function fitted(records: number, correlation: number, steps: number, other
 		const label = name === "a" ? { kind: "number", column: "y", bounds: [-20, 30] } : { kind: "none" };
 		const column = name === "a" ? name : otherName;
 		const features = { scale: "unit", columns: { [column]: { kind: "number", bounds: [-6, 12] } } };
-		const dataset = { features: columns[name], labels: columns.y, rows: records, columns: [column] };
-		const description = datasetSchemaShape.parse({ name, label, features });
+		const registered = datasetSchemaShape.parse({ name, label, features });
+		const isDerived = name === "b" && derived !== undefined;
+		const description = isDerived ? effectiveSchema(registered, DERIVED, "model") : registered;
+		const values = isDerived ? columns.b.map(derived) : columns[name];
+		const dataset = {
+			features: values,
+			labels: columns.y,
+			rows: records,
+			columns: [isDerived ? "c" : column],
+		};
 		return { spec, description, records: { kind: "whole", dataset, digest: [] }, submitted: name === "a" };
 	});
+	const widths = [2, derived === undefined ? 2 : 3];
 	let parts: Part[] = [];
 	for (let stage = 0; stepsOf(spec, stage) > 0; stage++) {
 		const outcomes = await Promise.all(
@@ -74,7 +95,10 @@ async function fitted(records: number, correlation: number, steps: number, other
 		for (let step = 0; step < stepsOf(spec, stage); step++) {
 			const sides = parts.map(({ weights }, side) => ({
 				weights,
-				features: own[side]!.features.subarray(2 * BATCH * step, 2 * BATCH * (step + 1)),
+				features: own[side]!.features.subarray(
+					widths[side]! * BATCH * step,
+					widths[side]! * BATCH * (step + 1),
+				),
 			}));
 			const scores = sides.map(scoresOf);
 			const errors = scores[0]!.map(
@@ -128,6 +152,14 @@ it("warns whenever a coefficient is more than half a standard error off", { tags
 
 it("warns of a column that both organizations hold", async () => {
 	expect((await fitted(1000, 1, 100, "a")).warnings).toEqual(["fit.collinear"]);
+});
+
+it("warns of a derived column's missing indicator only if it is set", async () => {
+	expect((await fitted(1000, 0, 100, "b", (b) => b)).warnings).toEqual([]);
+	// The indicator follows from a column that has one value wherever it is not null.
+	expect((await fitted(1000, 0, 100, "b", (b) => (b > 4 ? 9 : Number.NaN))).warnings).toEqual([
+		"fit.collinear",
+	]);
 });
 
 it("warns where the steps do not reach every record", async () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { DatasetSchema } from "../../../../../../src/data/schema.ts";
+import { effectiveSchema } from "../../../../../../src/data/derivation/effectiveSchema.ts";
+import { type DatasetSchema, registeredSchemaShape } from "../../../../../../src/data/schema.ts";
 import { logisticRegression } from "../../../../../../src/techniques/mpc/programs/training/logisticRegression.ts";
 import { StageCircuit } from "../../../../../../src/techniques/mpc/stageCircuit.ts";
 import { recordsOf } from "../../programJobs.ts";
@@ -101,6 +102,26 @@ describe("logistic regression by Newton's method", () => {
 			coefficients: [{ oddsRatio: null }],
 			converged: false,
 			...warned("fit.not_converged"),
+		});
+	});
+
+	it("neither warns nor drops the baseline for a derived column that is never null", { tags: "slow" }, () => {
+		const features = { scale: "unit", columns: { dose: { kind: "number", bounds: [0, 9] } } };
+		const from = registeredSchemaShape.parse({ name: "trial", features });
+		const keys = { derive: [{ name: "a", expression: "dose > 0" }], features: ["a"] };
+		const schema = effectiveSchema(from, keys, "model");
+		const rows = RARE.flatMap(([count, ...row]) => new Array<typeof row>(count).fill(row));
+		const column = (index: 0 | 1) => Float32Array.from(rows, (row) => row[index]);
+		const { dataset, label } = recordsOf(rows);
+		const all = { dataset: { ...dataset, columns: ["a"], features: column(0), labels: column(1) }, label };
+		const asked = { positive: { column: "died", equals: "yes" }, recordsPerSite: 200, heldOut: 0, l2: 0 };
+		expect(runProgram(logisticRegression, asked, [all], schema).result).toMatchObject({
+			coefficients: [
+				{ oddsRatio: expect.closeTo(ODDS_RATIO, 2) },
+				{ feature: "a: missing", oddsRatio: null },
+			],
+			baselineLogOdds: expect.closeTo(-Math.log(99), 2),
+			warnings: [{ code: "fit.scaled_coefficient" }],
 		});
 	});
 
