@@ -191,10 +191,13 @@ function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
 	};
 }
 
-/** Categories and dates are stored as numbers too, but their sum means nothing. */
-function canBeSummed({ features }: OwnRecords["description"], column: string): boolean {
-	const kind = columnsOf(features).find(({ name }) => name === column)?.kind;
-	return kind === "number" || kind === "yes-no";
+/** Categories and dates are stored as numbers too. Their sum means nothing, unless the categories are 0, 1, 2 and so on. */
+function canBeSummed({ features, derivation }: OwnRecords["description"], summed: string): boolean {
+	const column = columnsOf(features).find(({ name }) => name === summed);
+	// A registered schema may match by position, and then only the file has the names.
+	if (column === undefined) return derivation === undefined;
+	if (column.kind === "category") return column.values.every((value, code) => value === `${code}`);
+	return column.kind !== "date";
 }
 
 function unfit(spec: PsiJob, own: OwnRecords): Unfit | undefined {
@@ -210,7 +213,7 @@ function unfit(spec: PsiJob, own: OwnRecords): Unfit | undefined {
 			reason: `the job's keys have ${keys.fields.length} fields: dataset ${data.set} needs as many key columns here, or one key column and keys.separator`,
 		};
 	const summed = results.value?.of === peer ? results.value?.column : undefined;
-	if (summed !== undefined && description.derivation && !canBeSummed(description, summed))
+	if (summed !== undefined && !canBeSummed(description, summed))
 		return {
 			code: "psi.no_column",
 			reason: `dataset ${data.set} has no numeric column "${summed}" here to add up`,
