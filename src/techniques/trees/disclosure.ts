@@ -11,10 +11,12 @@ import type { Disclosure } from "../../jobs/disclosure.ts";
 import { lossReports } from "../training/disclosure.ts";
 import type { ResolvedTreeJob } from "./job/treeJob.ts";
 
-export function treesDisclosure({ privacy, aggregation, selection }: ResolvedTreeJob): Disclosure {
+export function treesDisclosure({ data, privacy, aggregation, selection }: ResolvedTreeJob): Disclosure {
 	const summed = summedOver(aggregation);
 	const isExact = privacy.mechanism === "none";
-	const singles = isExact ? "; a bin with one record reveals its values and label" : "";
+	const onePerson =
+		data.description.person === undefined ? "" : ", and a bin or leaf may hold the rows of a single person";
+	const singles = isExact ? `; a bin with one record reveals its values and label${onePerson}` : "";
 	const heldOut =
 		!isExact && privacy.unit === "person" ? "persons, each with the mean over their rows" : "records";
 	return statementOf(

@@ -260,6 +260,14 @@ describe("a tree job for persons", () => {
 		expect(trees.traits(personJob({ unit: "client" })).promise).toMatchObject({ coversOrganization: true });
 	});
 
+	it("states that without noise one person can fill a leaf", () => {
+		const exact = { privacy: { mechanism: "none" } };
+		const ofRows = treeJob(TABLES.binary.description, { kind: "boosted_trees" }, exact);
+		const items = [personJob({}, exact), personJob(), ofRows].map((job) => trees.disclosure(job).items[0]!);
+		expect(items.map(({ what }) => what.includes("a single person"))).toEqual([true, false, false]);
+		expect(items[0]!.protection).toEqual({ kind: "exact" });
+	});
+
 	it("needs room for its persons, and without noise for their rows", () => {
 		const spec = personJob();
 		const own = {
