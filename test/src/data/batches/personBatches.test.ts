@@ -87,12 +87,27 @@ describe.each([
 				for (let row = 0; row < 6; row++) expectFrequency(draws, (rows) => rows.includes(row), 0.5);
 		}
 	});
+
+	it("draws every subset of a person's rows equally often, independently of the previous draw", () => {
+		// Six rows have 20 subsets of three.
+		const subsets = batches.flatMap((batch) => batch.get(2)?.toSorted().join() ?? []);
+		expect(new Set(subsets).size).toBe(20);
+		for (const subset of new Set(subsets)) expectFrequency(subsets, (one) => one === subset, 1 / 20);
+		expectFrequency(subsets.slice(1), (one, i) => one === subsets[i], 1 / 20);
+	});
 });
 
 it("tosses new coins in every pass", () => {
 	const words = seededWords(1);
 	const pass = () => streamed({ kind: "poisson", rate: 0.5 }, 64, words).map((batch) => drawn(batch).has(0));
 	expect(pass()).not.toEqual(pass());
+});
+
+it("draws other rows in every pass and in every cycle", () => {
+	const words = seededWords(1);
+	const pass = () =>
+		streamed({ kind: "cycle", separation: 1 }, 2, words).map((batch) => drawn(batch).get(3)!.join());
+	expect(new Set([...pass(), ...pass()]).size).toBe(4);
 });
 
 it("uses a person once in each cycle, in the step of their lot", () => {
