@@ -89,8 +89,8 @@ methods_of <- function(call) {
       forecast = function(request) call("inbox.forecast", list(request = request))
     ),
     query = list(
-      ask = function(dataset, query, where = NULL, derive = NULL) call("query.ask", list(dataset = dataset, query = as_object(query), where = where, derive = as_array(derive))),
-      release = function(dataset, release, where = NULL, derive = NULL) call("query.release", list(dataset = dataset, release = as_object(release), where = where, derive = as_array(derive)))
+      ask = function(dataset, query, where = NULL, derive = NULL) call("query.ask", list(dataset = dataset, query = as_object(query), where = where, derive = derive)),
+      release = function(dataset, release, where = NULL, derive = NULL) call("query.release", list(dataset = dataset, release = as_object(release), where = where, derive = derive))
     ),
     train = list(
       open = function(dataset, file = NULL) call("train.open", list(dataset = dataset, file = as_object(file))),

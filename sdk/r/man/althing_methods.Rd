@@ -323,14 +323,14 @@ error of the class that is named here.
     \code{dataset}: text.
     \code{query}: named list.
     \code{where}: text.
-    \code{derive}: several: named list.
+    \code{derive}: named list or several: named list.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{query.invalid}, \code{query.unknown_column}, \code{query.not_numeric}, \code{query.not_categorical}, \code{query.delta_too_small}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{policy.epsilon}, \code{policy.many_records}, \code{budget.exceeded}, \code{budget.unit}, \code{policy.unit}.}
   \item{\code{node$query$release(dataset, release, where = NULL, derive = NULL)}}{Answer several queries on a local dataset with the exponential mechanism.
     \code{dataset}: text.
     \code{release}: named list.
     \code{where}: text.
-    \code{derive}: several: named list.
+    \code{derive}: named list or several: named list.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{query.invalid}, \code{query.unknown_column}, \code{query.not_numeric}, \code{query.not_categorical}, \code{query.bad_domain}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{policy.epsilon}, \code{budget.exceeded}, \code{budget.unit}, \code{policy.unit}.}
 }}

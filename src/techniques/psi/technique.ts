@@ -191,13 +191,12 @@ function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
 	};
 }
 
-/** Categories and dates are stored as numbers too. Their sum means nothing, unless the categories are 0, 1, 2 and so on. */
+/** Categories are stored as numbers too. Their sum means nothing, unless the categories are 0, 1, 2 and so on. */
 function canBeSummed({ features, derivation }: OwnRecords["description"], summed: string): boolean {
 	const column = columnsOf(features).find(({ name }) => name === summed);
 	// A registered schema may match by position, and then only the file has the names.
 	if (column === undefined) return derivation === undefined;
-	if (column.kind === "category") return column.values.every((value, code) => value === `${code}`);
-	return column.kind !== "date";
+	return column.kind !== "category" || column.values.every((value, code) => value === `${code}`);
 }
 
 function unfit(spec: PsiJob, own: OwnRecords): Unfit | undefined {

@@ -2438,7 +2438,7 @@ class InboxMethods(Group):
 
 
 class QueryMethods(Group):
-    def ask(self, *, dataset: str, query: dict[str, Any], where: str | None = None, derive: List[dict[str, Any]] | None = None) -> LocalAnswer:
+    def ask(self, *, dataset: str, query: dict[str, Any], where: str | None = None, derive: dict[str, Any] | List[dict[str, Any]] | None = None) -> LocalAnswer:
         """Run a differentially private query on a local dataset, and charge its budget.
 
         Roles: admin, data_scientist.
@@ -2446,7 +2446,7 @@ class QueryMethods(Group):
         """
         return self._call("query.ask", {"dataset": dataset, "query": query, "where": where, "derive": derive})
 
-    def release(self, *, dataset: str, release: dict[str, Any], where: str | None = None, derive: List[dict[str, Any]] | None = None) -> LocalRelease:
+    def release(self, *, dataset: str, release: dict[str, Any], where: str | None = None, derive: dict[str, Any] | List[dict[str, Any]] | None = None) -> LocalRelease:
         """Answer several queries on a local dataset with the exponential mechanism.
 
         Roles: admin, data_scientist.

@@ -27,7 +27,7 @@ it.each([
 	[{ kind: "category", values: ["0", "1", "2"] }, undefined],
 	[{ kind: "category", values: ["1", "2", "3"] }, "psi.no_column"],
 	[{ kind: "category", values: ["icu", "surgery"] }, "psi.no_column"],
-	[{ kind: "date", bounds: ["2000-01-01", "2030-01-01"] }, "psi.no_column"],
+	[{ kind: "date", bounds: ["2000-01-01", "2030-01-01"] }, undefined],
 ])("sums a registered column only if its codes are its values: %j", (x, code) => {
 	expect(refusalOf({ columns: { x } })).toBe(code);
 });
