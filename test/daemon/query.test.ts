@@ -95,7 +95,7 @@ describe("a query of one organization", () => {
 		for (const [wrong, code, what] of [
 			[["sum", "--column", "nothing", "--bounds", "0,16", "--epsilon", "1"], 1, "nothing"],
 			[["mean", "--column", "digit", "--bounds", "0,9", "--epsilon", "1"], 1, "classes"],
-			[["histogram", "--by", "digit", "--epsilon", "1"], 2, "--by"],
+			[["histogram", "--by", "nothing", "--epsilon", "1"], 2, "--by"],
 			[["count", "--epsilon", "60"], 6, "budget"],
 		] as const) {
 			const run = await query(node, ...wrong);
