@@ -3,6 +3,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { setIntersection } from "../../../../src/techniques/psi/technique.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 function numbers(rows: number, column: string): Registered {
@@ -89,7 +90,9 @@ it.each(CASES)(
 	{ tags: "slow" },
 	async (protocol, place) => {
 		const { nodes, registry, asker, file, ended } = await federation(place, {});
-		// These nodes accept a job by the exact size, so the asker sends its 200 keys as a dishonest one would.
+		// The asker skips its own check and sends its 200 keys, as a dishonest one would.
+		const skipped = vi.spyOn(setIntersection, "unfit").mockReturnValue(undefined);
+		onTestFinished(() => skipped.mockRestore());
 		const { id: job } = await nodes.submit(file(protocol, ", maximumKeysQueried: 199"));
 		expect((await ended(registry, job, "failed")).reason).toContain("more keys than");
 		expect((await asker.jobs.show({ job })).answer).toBeUndefined();
