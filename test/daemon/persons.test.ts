@@ -73,7 +73,7 @@ describe("three hospitals with many visits for each patient", () => {
 		const cohort = [0, 1, 2].flatMap((hospital) => visitsOf(hospital).filter(isInCohort));
 		const where = ["--data", "admissions", "--where", COHORT.where];
 		const privacy = ["--federation", "--epsilon", "2", "--delta", "1e-6"];
-		const answer = await althing(fleet.node(0), "query", "persons", ...where, ...privacy);
+		const { answer } = await althing(fleet.node(0), "query", "persons", ...where, ...privacy);
 		const persons = new Set(cohort.map(({ patient_id }) => patient_id)).size;
 		expect(Math.abs(answer.persons.value - persons)).toBeLessThan(30);
 	});

@@ -19,7 +19,6 @@ import {
 	type CohortOptions,
 	cohortKeysOf,
 	DERIVE_OPTION,
-	queryCohortOf,
 	WHERE_OPTION,
 } from "../jobs/derivationArguments.ts";
 import {
@@ -28,7 +27,6 @@ import {
 	type QueryOptions,
 	querySpecOf,
 	unitKeysOf,
-	withCategories,
 } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText, warningBlocks } from "../jobs/resultText.ts";
 
@@ -187,6 +185,7 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 	const { out } = session;
 	const client = await session.client();
 	const schema = await registeredSchema(client, options.data);
+	const { queryCohortOf, withCategories } = await import("../jobs/columnArguments.ts");
 	const { conditions, keys } = queryCohortOf(options, schema);
 	const query = querySpecOf(
 		kind,

@@ -1,15 +1,13 @@
 /** `althing train`: declares the command's options and prints its report. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { normalText } from "../../../src/data/features/text.ts";
-import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/privacyUnit.ts";
+import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
 import {
 	accuracyText,
 	errorText,
 	TOO_NOISY,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
-import { rowsOf } from "../../data/files/separator.ts";
 import { repeated, sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { bytesText, figure, printable, table } from "../common/text.ts";
@@ -35,11 +33,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				positive,
 			)
 			.option("--delta <number>", "total delta; keep it far below 1 / the number of records", positive, 1e-6)
-			.option(
-				"--person <column>",
-				"column that identifies persons; epsilon then covers all rows of a person",
-				normalText,
-			)
+			.option("--person <column>", "column that identifies persons; epsilon then covers all rows of a person")
 			.option(
 				"--rows-per-person <count>",
 				"average at most this many rows of each person in a round (default: the noisy median)",
@@ -50,7 +44,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			.option(
 				"--features <a,b>",
 				"columns to learn from (default: all but the label and its sources); repeatable",
-				columnNames,
+				repeated,
 			)
 			.option(
 				"--schema, --description <name|file>",
@@ -103,7 +97,8 @@ export function registerTrain(program: Command, bind: Bind): void {
 			[file = ""],
 			{ passphraseFile, force = false, decimal, dateFormat, missingValues, ...given },
 		) => {
-			const options = { ...given, force, ...(await statedByFlags({ decimal, dateFormat, missingValues })) };
+			const formats = await statedByFlags({ decimal, dateFormat, missingValues });
+			const options = { ...given, force, ...(await namedColumns(given)), ...formats };
 			const { withNode } = await import("../train/commandNode.ts");
 			const { requireOutputFolder } = await import("../train/outputFolder.ts");
 			const { notProtected } = await import("../train/cardText.ts");
@@ -129,9 +124,14 @@ function declaring(flags: string, description: string): Option {
 	return new Option(flags, description).argParser(repeated).conflicts("description");
 }
 
-/** A name with a comma is quoted as in CSV. */
-function columnNames(text: string, before: readonly string[] = []): string[] {
-	return [...before, ...rowsOf(text, ",", true).flat()];
+/** Normalizes `--person` and splits `--features`, in which a name with a comma is quoted as in CSV. */
+async function namedColumns({ person, features }: Pick<TrainOptions, "person" | "features">) {
+	const { normalText } = await import("../../../src/data/features/text.ts");
+	const { rowsOf } = await import("../../data/files/separator.ts");
+	return {
+		...(person === undefined ? {} : { person: normalText(person) }),
+		...(features && { features: features.flatMap((text) => rowsOf(text, ",", true).flat()) }),
+	};
 }
 
 function rowCount(text: string): number {

@@ -1,10 +1,5 @@
 /** Converts the options `--where` and `--derive` into the keys that select a cohort and derive columns. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { readableColumns } from "../../../src/data/derivation/compile.ts";
-import { categoryIndex } from "../../../src/data/features/categories.ts";
-import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 
 export interface CohortOptions {
@@ -23,8 +18,6 @@ export const DERIVE_OPTION = [
 ] as const;
 
 const DERIVE = /^([^=:]+)(?::([^=]+?)\.\.([^=]+))?=(.+)$/s;
-const SHORT_CONDITION = /^([^=:]+)([=:])(.+)$/;
-const SQL_IN_VALUE = /[<>='"()*/]|\s(?:and|or|[+-])\s/i;
 
 /**
  * Parses `NAME=EXPRESSION`, or `NAME:MIN..MAX=EXPRESSION` for a number or a date.
@@ -59,33 +52,4 @@ export function cohortKeysOf({ where = [], derive }: CohortOptions): {
 		...(all === undefined ? {} : { where: all }),
 		...(derive && { derive: derive.map(derivedColumnOf) }),
 	};
-}
-
-/**
- * Separates a query's own short conditions from the SQL that selects its cohort.
- * @param schema undefined if the dataset is not registered on this node
- * @throws AlthingError `usage.invalid`
- */
-export function queryCohortOf({ where = [], derive }: CohortOptions, schema: DatasetSchema | undefined) {
-	const columns = [...(schema ? readableColumns(schema) : []), ...(derive ?? []).map(derivedColumnOf)];
-	const { short, sql } = Object.groupBy(where, (text) => (shortConditionOf(text, columns) ? "short" : "sql"));
-	return { conditions: short, keys: cohortKeysOf({ where: sql, derive }) };
-}
-
-/**
- * Splits a `--where` of the form `column=value` or `column:min..max`. Returns undefined for an SQL expression.
- * @param columns the dataset's columns, as far as they are known
- */
-export function shortConditionOf(
-	text: string,
-	columns: readonly (FeatureColumn | { name: string })[],
-): { readonly name: string; readonly sign: string; readonly value: string } | undefined {
-	const [, name = "", sign, value = ""] = SHORT_CONDITION.exec(text) ?? [];
-	if (sign === undefined) return undefined;
-	const column = columns.find((one) => caseless(one.name) === caseless(name));
-	if (column === undefined && /[<>!'"()*/+%]|\S\s+\S/.test(name) && !(sign === ":" && value.includes("..")))
-		return undefined;
-	// A category may look like SQL, as in income=>50K.
-	const isListed = column !== undefined && "values" in column && categoryIndex(column.values)(value) >= 0;
-	return isListed || !SQL_IN_VALUE.test(value) ? { name, sign, value } : undefined;
 }

@@ -1,17 +1,12 @@
 /** Converts the command-line options of a query into its specification. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { readableColumns } from "../../../src/data/derivation/compile.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
-import { caseless } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { ContributionChoice } from "../../../src/jobs/keys/contributionBounds.ts";
-import { checkValue } from "../../../src/yaml/issues.ts";
 
 /** The flags that bound one person's contribution. */
 export type BoundOptions = Omit<ContributionChoice, "unit">;
 
-interface ListedDimension {
+export interface ListedDimension {
 	readonly column: string;
 	readonly categories: readonly string[];
 }
@@ -91,24 +86,6 @@ function onlyOne<T>(dimensions: readonly T[]): T | undefined {
 		`--by was given ${dimensions.length} times, but only contingencyTable supports several dimensions.`,
 		{ option: "--by" },
 	);
-}
-
-/**
- * Completes a `--by` that only names a column with that column's public categories. Returns any other text as it is.
- * @param cohort the query's `where` and `derive`
- * @throws AlthingError `query.invalid`, `data.bad_derivation`, `expression.*`
- */
-export function withCategories(
-	text: string,
-	schema: DatasetSchema | undefined,
-	cohort: object,
-): string | ListedDimension {
-	if (schema === undefined || /[=:]/.test(text)) return text;
-	const keys = checkValue(cohort, derivationKeys, { code: "query.invalid", root: "query" });
-	const columns = readableColumns(effectiveSchema(schema, keys, "statistics"));
-	const column = columns.find(({ name }) => caseless(name) === caseless(text));
-	if (column?.kind === "yes-no") return { column: column.name, categories: ["no", "yes"] };
-	return column?.kind === "category" ? { column: column.name, categories: column.values } : text;
 }
 
 /** Parses `column=a,b,c` as categories, or `column:0,10,20` as bin edges. */

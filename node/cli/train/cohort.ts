@@ -10,7 +10,8 @@ import { type FeatureColumn, wordsOf } from "../../../src/data/features/featureC
 import { caseless, normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { checkValue } from "../../../src/yaml/issues.ts";
-import { cohortKeysOf, derivedColumnOf, shortConditionOf } from "../jobs/derivationArguments.ts";
+import { shortConditionOf } from "../jobs/columnArguments.ts";
+import { cohortKeysOf, derivedColumnOf } from "../jobs/derivationArguments.ts";
 import { badDeclaration, type TrainOptions } from "./options.ts";
 
 type CohortFlags = Pick<TrainOptions, "label" | "where" | "derive" | "features">;

@@ -1,8 +1,8 @@
-/** The keys of `privacy` that bound one person's contribution to a statistic, and how results describe them. */
+/** The keys of `privacy` that bound one person's contribution to a statistic. */
 import { z } from "zod";
 import type { RowLimits } from "../../data/persons/contributions.ts";
+import { MAX_ROWS_PER_PERSON } from "./personLimits.ts";
 import {
-	MAX_ROWS_PER_PERSON,
 	type PersonBounds,
 	personBoundsOf,
 	type UnitChoice,
@@ -59,25 +59,4 @@ export function contributionContradiction(
 
 function cellKeyIn(privacy: ContributionChoice): string | undefined {
 	return (["cellsPerPerson", "rowsPerCell"] as const).find((key) => privacy[key] !== undefined);
-}
-
-/** Returns a noun phrase for the rows that a statistic uses, such as "at most 3 matching rows of each person". */
-export function boundedRowsText({ rowsPerPerson, cellsPerPerson, rowsPerCell }: RowLimits): string {
-	const cells =
-		cellsPerPerson === undefined
-			? ""
-			: `, in at most ${counted(cellsPerPerson, "cell")} with at most ${rowsPerCell} in each`;
-	return `at most ${counted(rowsPerPerson, "matching row")} of each person${cells}`;
-}
-
-/** Returns the sentence that names the unit of privacy and its assumption. */
-export function personUnitText({ sitesPerPerson }: PersonBounds): string {
-	const protects = "The unit of privacy is the person";
-	return sitesPerPerson === 1
-		? `${protects}, assuming that nobody has rows at two participants.`
-		: `${protects}, with rows at up to ${sitesPerPerson} participants. A person counts separately at each.`;
-}
-
-function counted(count: number, noun: string): string {
-	return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

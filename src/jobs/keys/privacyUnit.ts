@@ -4,8 +4,8 @@
  */
 import { z } from "zod";
 import { MAX_SITES } from "../../privacy/accounting/events.ts";
+import { MAX_ROWS_PER_PERSON } from "./personLimits.ts";
 
-export const MAX_ROWS_PER_PERSON = 1024;
 export const MAX_SITES_PER_PERSON = MAX_SITES;
 
 export const privacyUnit = z

@@ -1,8 +1,9 @@
 /** Presents the metrics of a model, overall and by group, each with its 95 % interval. */
-import { personUnitText } from "../../jobs/keys/contributionBounds.ts";
+
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { type Interval, roundedInterval, roundedValue } from "../../jobs/results/digits.ts";
 import { answerDetails } from "../../jobs/results/listing.ts";
+import { personUnitText } from "../../jobs/results/personText.ts";
 import type { JobOutcome, Presentation, ResultTable, ResultView } from "../../jobs/results/presentation.ts";
 import type { NoisedMetrics } from "./evaluationRound.ts";
 

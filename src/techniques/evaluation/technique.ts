@@ -19,12 +19,8 @@ import {
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
-import {
-	MAX_ROWS_PER_PERSON,
-	type PersonBounds,
-	personBoundsOf,
-	unitContradiction,
-} from "../../jobs/keys/privacyUnit.ts";
+import { MAX_ROWS_PER_PERSON } from "../../jobs/keys/personLimits.ts";
+import { type PersonBounds, personBoundsOf, unitContradiction } from "../../jobs/keys/privacyUnit.ts";
 import { aboveStatedCap, statedRecordCap } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";

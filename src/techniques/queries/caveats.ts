@@ -2,13 +2,10 @@
 
 import { type Bounds, columnsOf, dayOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
-import {
-	boundedRowsText,
-	type ContributionBounds,
-	contributionBoundsOf,
-} from "../../jobs/keys/contributionBounds.ts";
+import { type ContributionBounds, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
 import { type AnswerWarning, warningsField, warningsIn } from "../../jobs/results/answerWarnings.ts";
+import { boundedRowsText } from "../../jobs/results/personText.ts";
 import type { Caveats, QueryAnswer } from "./answer.ts";
 import type { Estimate } from "./estimate.ts";
 import { sumScale } from "./localVector.ts";

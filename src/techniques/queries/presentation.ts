@@ -1,7 +1,8 @@
 /** Presents the answer to a query: every number with the 95 % interval of its noise. */
-import { personUnitText } from "../../jobs/keys/contributionBounds.ts";
+
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { roundedInterval, roundedSpread, roundedValue } from "../../jobs/results/digits.ts";
+import { personUnitText } from "../../jobs/results/personText.ts";
 import type { Cell, JobOutcome, Presentation, ResultView } from "../../jobs/results/presentation.ts";
 import type { Caveats, QueryAnswer } from "./answer.ts";
 import type { Estimate } from "./estimate.ts";

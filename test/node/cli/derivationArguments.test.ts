@@ -1,6 +1,7 @@
 /** The options `--where` and `--derive`. */
 import { expect, it } from "vitest";
-import { derivedColumnOf, shortConditionOf } from "../../../node/cli/jobs/derivationArguments.ts";
+import { shortConditionOf } from "../../../node/cli/jobs/columnArguments.ts";
+import { derivedColumnOf } from "../../../node/cli/jobs/derivationArguments.ts";
 
 const COLUMNS = [
 	{ name: "age" },

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type QueryOptions, querySpecOf, withCategories } from "../../../../node/cli/jobs/queryArguments.ts";
+import { withCategories } from "../../../../node/cli/jobs/columnArguments.ts";
+import { type QueryOptions, querySpecOf } from "../../../../node/cli/jobs/queryArguments.ts";
 import { catalog } from "../../../../src/data/catalog.ts";
 import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { trainTrees } from "../../../../../src/analysis/simulation/trees.ts";
 import { checkAnyJob } from "../../../../../src/catalog/specification.ts";
 import { type Dataset, gather } from "../../../../../src/data/dataset.ts";
-import { MAX_ROWS_PER_PERSON } from "../../../../../src/jobs/keys/privacyUnit.ts";
+import { MAX_ROWS_PER_PERSON } from "../../../../../src/jobs/keys/personLimits.ts";
 import { composed } from "../../../../../src/privacy/accounting/events.ts";
 import { pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
 import { tableOf } from "../../../../../src/techniques/trees/job/table.ts";
