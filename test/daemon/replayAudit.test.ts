@@ -8,7 +8,7 @@ import { replayAudit } from "../replay/harness/command.ts";
 /** As many cases as fit in the time of the test suite. `npm run replay -- --sample` runs the others too. */
 const SAMPLED = new RegExp(
 	`^(${[
-		"configs/jobs/digits-(8x8|buffered|compressed|correlated-noise|gossip-private|norm-bound)",
+		"configs/jobs/digits-(8x8|correlated-noise|gossip-private|norm-bound)",
 		"configs/jobs/(breast-cancer-vertical.*|garbled-median|mpc-(histogram|sum)|psi|query-example|spambase-boosted-trees)",
 		"training/(single site|streamed|local steps, FedAvg)",
 		"trees/single site",
