@@ -171,6 +171,8 @@ export function illnessJob(unit: keyof typeof EXPECTED_BATCH) {
 		data: COHORT,
 		model: { kind: "logistic_regression" },
 		training: { algorithm: "fedsgd", rounds: 30, serverLearningRate: 2, momentum: 0.9, expectedBatch },
+		// The default without noise adds client momentum, with which these settings diverge.
+		robustness: { mode: "none" },
 		privacy: unit === "none" ? { mechanism: "none" } : noise,
 	};
 }
