@@ -133,7 +133,7 @@ function trainerLimits(spec: ModelSpec): string[] {
 	];
 }
 
-/** The card lists the label and the features by itself. */
+/** The card has its own lines for the label and the features. */
 function derivationLines(description: DatasetSchema): Pick<ModelCardFacts["data"], "derivation"> {
 	const facts = derivationFacts(description).filter(({ label }) => label !== "label" && label !== "features");
 	return facts.length === 0

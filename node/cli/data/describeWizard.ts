@@ -27,10 +27,10 @@ export async function askSchema(
 			ask,
 		));
 	const others = looks.filter((look) => look.name !== person);
-	const told = await labelOf(others, ask, chosen.label);
+	const label = await labelOf(others, ask, chosen.label);
 	const columns: ColumnChoice[] = [];
-	for (const look of others) if (look.name !== told.column) columns.push(await columnOf(look, ask));
-	return { name, label: told, person, columns };
+	for (const look of others) if (look.name !== label.column) columns.push(await columnOf(look, ask));
+	return { name, label, person, columns };
 }
 
 const NO_PERSON = "none";

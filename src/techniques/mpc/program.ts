@@ -38,7 +38,7 @@ export interface Program<Choice extends ProgramChoice = ProgramChoice> {
 	): readonly ((circuit: StageCircuit) => void)[];
 	/**
 	 * Returns this organization's inputs by name: integers below 2^53 in magnitude, with the lengths that the
-	 * circuit declares. A program with noise must keep to `rowLimits`, as `countedRows` does.
+	 * circuit declares. A program with noise must respect `rowLimits`, as `countedRows` does.
 	 * @param inputs the names requested in one stage
 	 * @throws AlthingError `query.*`, about columns and never about a record; `mpc.many_records`
 	 *   (recordCaps.ts)
